@@ -52,6 +52,9 @@ pub(crate) struct Surroundings {
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
     pub(crate) pair: Option<PairClaim>,
+    /// None in the simulator, whose keepers share no folder with their nodes.
+    #[cfg(unix)]
+    pub(crate) managed: Option<fipple_services::managed::LocalSwitch>,
 }
 
 impl Node {
@@ -142,6 +145,8 @@ impl Node {
         let features = Features::new(fipple_services::Settings {
             only_zone,
             paired,
+            #[cfg(unix)]
+            managed: surroundings.managed,
             #[cfg(feature = "server")]
             server,
         });

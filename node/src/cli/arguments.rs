@@ -148,11 +148,11 @@ pub(super) struct Arguments {
 #[derive(Subcommand)]
 pub(super) enum Command {
     /// Start a phone system on this machine: a node, and a FreeSWITCH that fipple runs
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     #[command(after_help = super::up::HELP)]
     Up(Box<super::up::Up>),
     /// Stop what `fipple up` started. Calls end, and all data is kept
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     Down,
     /// Create a new cluster and its first node. Other machines join with `fipple node`
     Init(Init),
@@ -464,7 +464,7 @@ changed, and files that you edit are kept.";
 
 #[derive(Subcommand)]
 pub(super) enum Switch {
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     #[command(flatten)]
     Managed(super::managed::Command),
     /// Add a FreeSWITCH that you manage yourself. All full members can then control it

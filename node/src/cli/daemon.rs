@@ -79,20 +79,18 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
                 #[cfg(unix)]
                 switch: Some(fipple_services::managed::folder::Folder::of_node(data_dir)),
             },
-            #[cfg(unix)]
-            managed: None,
         },
         ..Surroundings::default()
     };
-    #[cfg(not(all(unix, feature = "server")))]
+    #[cfg(not(unix))]
     let switch_removed = std::future::pending::<()>();
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     let beside = fipple_services::managed::Beside::open(data_dir)?;
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     let (surroundings, switch_removed) =
         (with_keeper(surroundings, &beside), beside.switch_removed());
     let node = Node::start_with(host, loaded.clone(), surroundings).await;
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     if matches!(node, Err(Error::Excluded(_))) {
         beside.retire().await;
     }
@@ -125,7 +123,7 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         () = stop.next() => tracing::warn!("stopped at once"),
         () = node.shutdown() => tracing::info!("stopped"),
     }
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     if excluded.is_some() {
         beside.retire().await;
     }
@@ -140,7 +138,7 @@ fn named(error: Error, data_dir: &Path) -> Error {
     error.in_directory(data_dir)
 }
 
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 fn with_keeper(
     mut surroundings: Surroundings,
     beside: &fipple_services::managed::Beside,
@@ -148,7 +146,7 @@ fn with_keeper(
     if let Some(local) = &beside.switch {
         surroundings.managed_switch = Some(local.name.clone());
         surroundings.pair = local.pair_claim();
-        surroundings.machine.managed = Some(local.clone());
+        surroundings.managed = Some(local.clone());
     }
     surroundings
 }

@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 
 use disk::{Disk, read};
 use files::{DIALPLAN, FLOWS, Present};
+use fipple_base::error::OPENWRT_RELEASE;
 use fipple_cluster::net::Host;
 use fipple_control::switch::files::{SCRIPTS, site_number};
 use fipple_control::switch::{Folders, SwitchConfig};
@@ -98,6 +99,13 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
         }
         _ => return Err(not_here()),
     };
+    if !remove && !folders.conf.join("freeswitch.xml").exists() {
+        return Err(Error::Usage(format!(
+            "{} has no freeswitch.xml, so FreeSWITCH cannot start from it. Copy its example \
+             configuration there first, or let `fipple up` generate one",
+            folders.conf.display()
+        )));
+    }
     let mut lines = match remove {
         true => phones::remove(&folders)?,
         false => {
@@ -121,7 +129,11 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
         let conf = &folders.conf;
         [web::install(conf, &web)?, trunk_tls::install(conf, tls.as_deref())?].concat()
     });
-    lines.push("Restart FreeSWITCH while no call is up:  systemctl restart freeswitch".into());
+    let restart = match Path::new(OPENWRT_RELEASE).exists() {
+        true => "service freeswitch restart",
+        false => "systemctl restart freeswitch",
+    };
+    lines.push(format!("Restart FreeSWITCH while no call is up:  {restart}"));
     if !remove {
         lines.push(format!("Then see what is missing:  fipple switch check {}", config.address));
     }

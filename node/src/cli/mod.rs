@@ -45,12 +45,12 @@ pub(crate) mod listings;
 pub mod log_filter;
 mod logging;
 mod lookup;
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 mod managed;
 #[cfg(feature = "manual")]
 mod manual;
 mod notices;
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 mod pair;
 mod paths;
 mod permissions;
@@ -71,13 +71,13 @@ mod sinks;
 mod status;
 mod story;
 mod support;
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 mod switch_settings;
 pub(crate) mod terminal;
 mod trace;
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 mod up;
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 mod vrrp;
 mod zones;
 
@@ -161,11 +161,11 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
     let Arguments { data_dir, json, command } = arguments;
     let client = || Client::open(&data_dir);
     match command {
-        #[cfg(all(unix, feature = "server"))]
+        #[cfg(unix)]
         Command::Up(wanted) => Box::pin(up::up(&data_dir, *wanted, json)).await,
-        #[cfg(all(unix, feature = "server"))]
+        #[cfg(unix)]
         Command::Down => up::down(&data_dir, json).await,
-        #[cfg(all(unix, feature = "server"))]
+        #[cfg(unix)]
         Command::Switch(Switch::Managed(command)) => managed::run(&data_dir, command, json).await,
         #[cfg(feature = "server")]
         Command::Server(command) => server::run(&data_dir, command, json).await,

@@ -33,7 +33,7 @@ pub(super) async fn gather(data_dir: &Path, out: Option<&Path>, json: bool) -> R
         },
         Err(error) => parts.extend(read(data_dir, &error)),
     }
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     parts.extend(managed_switch(data_dir).await.unwrap_or_default());
     let parts = Value::Object(parts);
     let Some(path) = out else {
@@ -87,7 +87,7 @@ async fn ask(client: &Client) -> Result<Map<String, Value>, Error> {
 }
 
 /// The managed switch on this machine, which needs no node.
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 async fn managed_switch(data_dir: &Path) -> Option<Map<String, Value>> {
     use fipple_keeper::freeswitch::Control;
     use fipple_keeper::log_excerpt;

@@ -133,7 +133,7 @@ impl Config {
             None => Settings::default(),
         };
         let settings = settings.or(from_file);
-        #[cfg(all(unix, feature = "server"))]
+        #[cfg(unix)]
         let settings = with_managed_switch(settings, data_directory)?;
         settings.complete()
     }
@@ -147,7 +147,7 @@ impl Config {
 }
 
 /// Adds the switch that `fipple up` runs in this data directory, if there is one.
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 fn with_managed_switch(mut settings: Settings, data_directory: &Path) -> Result<Settings, Error> {
     use fipple_services::managed::folder::{Folder, Machine};
 

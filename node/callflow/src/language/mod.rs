@@ -124,6 +124,14 @@ impl Language {
             .map(|(name, _)| *name)
     }
 
+    /// The stock files that fipple plays, such as `digits/4.wav`. Some come several times.
+    pub fn stock_files() -> impl Iterator<Item = String> {
+        let forms = Self::english().entries.values().flat_map(|entry| &entry.forms);
+        let marks = forms.flat_map(|form| form.text.split('<').skip(1));
+        let named = marks.filter_map(|rest| Some(format!("{}.wav", rest.split_once('>')?.0)));
+        named.chain((b'a'..=b'z').map(|code| format!("ascii/{code}.wav")))
+    }
+
     /// What a stock file such as `digits/4.wav` says; none if no prompt has it.
     pub fn stock_text(file: &str) -> Option<String> {
         let name = file.strip_suffix(".wav")?;

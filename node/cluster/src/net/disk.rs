@@ -142,6 +142,38 @@ impl DataDirectory {
         Ok(file)
     }
 
+    /// Opens a folder in this directory. A new one has the same permissions, also for its group.
+    ///
+    /// # Errors
+    /// If it cannot be made.
+    #[cfg(unix)]
+    pub fn open_shared(&self, folder: &str) -> io::Result<Self> {
+        use rustix::fs::{Mode, OFlags, open};
+
+        let permissions = fs::metadata(&self.path)?.permissions();
+        let mut path = self.path.clone();
+        for name in folder.split('/') {
+            path.push(name);
+            if !path.is_dir() {
+                fs::create_dir(&path)?;
+                // The group may have put a link in its place.
+                let flags = OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+                let created = File::from(open(&path, flags, Mode::empty())?);
+                created.set_permissions(permissions.clone())?;
+            }
+        }
+        Ok(Self { path })
+    }
+
+    /// Writes out whatever any process has left in the cache of this directory's file system.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    #[cfg(target_os = "linux")]
+    pub fn flush_file_system(&self) -> io::Result<()> {
+        Ok(rustix::fs::syncfs(File::open(&self.path)?)?)
+    }
+
     /// [`Disk::replace`] for a file that the directory's group may use too.
     ///
     /// # Errors

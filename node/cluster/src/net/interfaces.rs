@@ -10,8 +10,10 @@ use if_addrs::IfAddr;
 const UNSTABLE: u8 = 0x01 | 0x08 | 0x20 | 0x40;
 
 /// An address of a network interface.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InterfaceAddress {
+    /// The interface's name.
+    pub device: String,
     /// The address.
     pub ip: IpAddr,
     /// The prefix length of its subnet.
@@ -38,6 +40,7 @@ pub fn interface_addresses() -> io::Result<Vec<InterfaceAddress>> {
             IfAddr::V6(address) => address.prefixlen,
         },
         is_stable: one.is_oper_up() && !unstable.contains(&one.ip()),
+        device: one.name,
     });
     Ok(all.collect())
 }

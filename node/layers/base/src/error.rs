@@ -10,7 +10,13 @@ use fipple_protocol::peer::Refusal;
 
 use crate::message::Message;
 
-const HAS_KEEPER: bool = cfg!(all(unix, feature = "server"));
+/// Whether `fipple up` can create a cluster. On a router, it only joins one.
+const CAN_START_ALONE: bool = cfg!(all(unix, feature = "server"));
+
+const JOIN_HINT: &str = match cfg!(unix) {
+    true => "To join with a switch, paste the `fipple up` line of `fipple token create`.\n",
+    false => "",
+};
 
 /// Anything that stops a node or a command.
 #[derive(Debug, thiserror::Error)]
@@ -31,7 +37,7 @@ pub enum Error {
          To join a cluster:        fipple node --data-dir {directory} --seed HOST:7400 \
          --token TOKEN\n\
          If your node is in another directory, name it with --data-dir or FIPPLE_DATA_DIR.",
-        if HAS_KEEPER { "To start a phone system:  fipple up\n" } else { "" }
+        if CAN_START_ALONE { "To start a phone system:  fipple up\n" } else { JOIN_HINT }
     )]
     NotInitialised {
         /// The data directory.
@@ -226,10 +232,15 @@ pub(crate) struct Worded {
     pub(crate) message: Message,
 }
 
+/// Only OpenWrt has this file.
+pub const OPENWRT_RELEASE: &str = "/etc/openwrt_release";
+
 /// The command that starts the node in a data directory: the service's, if a package installed one.
 pub fn start_command(directory: &str) -> String {
     let path = Path::new(directory);
     match (path.join("switch/machine.json").exists(), has_unit(path, "fipple.service")) {
+        (true, _) if Path::new(OPENWRT_RELEASE).exists() => "fipple up".to_owned(),
+        (false, _) if Path::new(OPENWRT_RELEASE).exists() => "service fipple start".to_owned(),
         (true, true) => "sudo fipple up".to_owned(),
         (true, false) => format!("fipple up --data-dir {directory}"),
         (false, true) => "sudo systemctl start fipple".to_owned(),

@@ -29,6 +29,8 @@ pub struct Interfaces {
     routed: Vec<IpAddr>,
     /// The address of its pair, which counts as present whichever machine has it.
     shared: Option<Ipv4Addr>,
+    /// A router's LAN. The switch then chooses no other device, and sits behind the router's NAT.
+    lan: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,14 +54,31 @@ impl Addresses {
 impl Interfaces {
     pub fn now() -> Result<Self, Error> {
         let routed = ELSEWHERE.into_iter().flat_map(address_towards).collect();
-        Ok(Self { addresses: own_addresses::interfaces()?, routed, shared: None })
+        Ok(Self { addresses: own_addresses::interfaces()?, routed, shared: None, lan: None })
     }
 
     /// The same for a switch that may be part of a pair. A takeover changes nothing in it.
-    pub fn of_switch(shared: Option<Ipv4Addr>) -> Result<Self, Error> {
+    pub fn of_switch(shared: Option<Ipv4Addr>, lan: Option<&str>) -> Result<Self, Error> {
         let mut all = Self { shared, ..Self::now()? };
         all.addresses.retain(|own| shared.is_none_or(|shared| own.ip != shared));
+        if let Some(lan) = lan {
+            all.keep_to(lan);
+        }
         Ok(all)
+    }
+
+    /// Lets a router's LAN stand in for the default route, which leads to the internet.
+    fn keep_to(&mut self, lan: &str) {
+        self.lan = Some(lan.to_owned());
+        let inside = self.addresses.iter().filter(|own| own.device == lan);
+        self.routed = inside.map(|own| own.ip).collect();
+        // Trunks cannot use a unique local address.
+        self.routed.sort_by_key(|ip| matches!(ip, IpAddr::V6(ip) if ip.is_unique_local()));
+    }
+
+    /// The addresses that the switch may choose by itself.
+    fn inside(&self) -> impl DoubleEndedIterator<Item = &InterfaceAddress> {
+        self.addresses.iter().filter(|own| self.lan.as_ref().is_none_or(|lan| own.device == *lan))
     }
 
     /// The machine's own address in the subnet of a pair's, and that subnet.
@@ -81,7 +100,7 @@ impl Interfaces {
     pub(super) fn subnets(&self) -> Vec<IpNet> {
         /// RFC 6598. Mesh VPNs give each peer a /32 from it.
         const SHARED: IpNet = IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(100, 64, 0, 0)), 10);
-        let own = self.addresses.iter().map(|own| own.ip).filter(IpAddr::is_ipv4);
+        let own = self.inside().map(|own| own.ip).filter(IpAddr::is_ipv4);
         own.filter_map(|ip| if SHARED.contains(&ip) { Some(SHARED) } else { self.subnet(ip) })
             .collect()
     }
@@ -214,7 +233,7 @@ impl Interfaces {
             let (is_routed, ip) = (self.is_routed(own.ip), Some(own.ip));
             (is_routed, is_routed && own.is_stable, ip == in_use, ip == route)
         };
-        let usable = self.addresses.iter().filter(|own| {
+        let usable = self.inside().filter(|own| {
             let is_known = Some(own.ip) == in_use || is_ipv4 && Some(own.ip) == route;
             let is_free = own.is_stable && named(settings).all(|(ip, _)| ip != own.ip);
             own.ip.is_ipv4() == is_ipv4 && !own.ip.is_loopback() && (is_free || is_known)
@@ -253,12 +272,13 @@ mod tests {
     fn interfaces(machine: &str) -> Interfaces {
         let words = machine.split_whitespace();
         let address = |word: &str| InterfaceAddress {
+            device: if word.contains('*') { "wan" } else { "lan" }.into(),
             ip: ip(word),
             prefix_length: if word.contains(':') { 64 } else { 24 },
             is_stable: !word.contains('~'),
         };
         let routed = words.clone().filter(|word| word.contains('*')).map(ip).collect();
-        Interfaces { addresses: words.map(address).collect(), routed, shared: None }
+        Interfaces { addresses: words.map(address).collect(), routed, shared: None, lan: None }
     }
 
     fn choose(machine: &str, settings: &Settings, in_use: &str) -> (String, usize) {
@@ -330,6 +350,21 @@ mod tests {
         assert_eq!(on_ipv6("*10.0.0.5 *2001:db8::5"), [Profile::PhonesIpv6]);
         let all = [Profile::PhonesIpv6, Profile::Visitors, Profile::TrunksIpv6];
         assert_eq!(on_ipv6("127.0.0.1 *2001:db8::5"), all);
+    }
+
+    #[test]
+    fn a_router_keeps_phones_and_trunks_off_its_wan() {
+        let choose = |machine| {
+            let mut router = interfaces(machine);
+            router.keep_to("lan");
+            let chosen = router.choose(&Settings::default(), Anchor::default(), &[], &mut vec![]);
+            (chosen.ipv4, chosen.trunks, chosen.ipv6, router.subnets().len())
+        };
+        let (lan, loopback) = (ip("192.168.1.1"), ip("127.0.0.1"));
+        assert_eq!(choose("*203.0.113.7 *2001:db8::7 192.168.1.1"), (lan, lan, None, 1));
+        let with_ipv6 = choose("*203.0.113.7 192.168.1.1 fd00::1 2001:db8:1::1");
+        assert_eq!(with_ipv6.2, Some(ip("2001:db8:1::1")));
+        assert_eq!(choose("*203.0.113.7"), (loopback, loopback, None, 0));
     }
 
     #[test]

@@ -17,7 +17,6 @@ use jiff::tz::TimeZone;
 use tokio::time::{sleep, timeout};
 
 use super::addresses::Interfaces;
-use super::capture::self_test;
 use super::freeswitch::{Control, presents};
 use super::plan::Plan;
 use super::{Keeper, configuration};
@@ -222,11 +221,14 @@ impl<'a> Changes<'a> {
             // A rescan never turns it off, and leaves out the tie lines' profile.
             control.run(inert!("sofia global capture {}", new.has_capture)).await?;
         }
-        let Keeper { host, capture, .. } = self.keeper;
-        if capture.needs_test(new.settings.sip_capture, !was_loaded)
+        #[cfg(feature = "server")]
+        if self.keeper.capture.needs_test(new.settings.sip_capture, !was_loaded)
             && let Some(first) = up.first()
         {
-            capture.tested(self_test::is_harmless(host, control, *first, new.has_capture).await?);
+            let Keeper { host, capture, .. } = self.keeper;
+            let test =
+                super::capture::self_test::is_harmless(host, control, *first, new.has_capture);
+            capture.tested(test.await?);
         }
         if !new.settings.extra_addresses.is_empty() {
             control.run(Script::PRESENCE.verb("profiles").detached()).await?;

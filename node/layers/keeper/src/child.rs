@@ -13,8 +13,8 @@ use tokio::time::Instant;
 /// The longest wait between two starts. The keeper never gives up: people need their phones.
 const BACKOFF_MAX_S: u64 = 15;
 
-/// The size at which a log is rotated. One earlier file is kept.
-const LOG_MAX_BYTES: u64 = 10 << 20;
+/// The size at which a log is rotated. A router's are on its flash.
+pub(super) const LOG_MAX_BYTES: u64 = if super::IS_ROUTER { 64 << 10 } else { 10 << 20 };
 
 #[derive(Default)]
 pub(super) struct Child {
@@ -60,8 +60,8 @@ impl Child {
     }
 }
 
-/// Rotates a log that has grown too long. It is truncated in place, because its writers keep it
-/// open, and even if the copy fails, because the disk may be full.
+/// Rotates a log that has grown too long, and keeps one earlier file. It is truncated in place,
+/// because its writers keep it open, and even if the copy fails, because the disk may be full.
 pub(super) fn rotate(directory: &Path, name: &str) -> io::Result<()> {
     let path = directory.join(name);
     if !path.metadata().is_ok_and(|log| log.len() > LOG_MAX_BYTES) {

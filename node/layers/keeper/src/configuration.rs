@@ -13,20 +13,24 @@ use fipple_control::switch::families::{
 use fipple_control::switch::files::{FLOWS_XML, FRAGMENTS, SCRIPTS, SITE, VISITORS_XML, VISITS};
 use fipple_control::switch::trunk_tls::{self, Check};
 use fipple_pbx::emergency_numbers;
-use fipple_services::managed::folder::{Folder, Machine};
+use fipple_services::managed::folder::{Folder, Machine, PROMPTS};
 use fipple_services::managed::operator_files::FOLDERS;
 use fipple_services::managed::report::{Listener, Profile};
 
+use super::child::LOG_MAX_BYTES;
 use super::compat::repair_accounts;
-use super::installation::PROMPTS;
 use super::plan::Plan;
 use super::recovery::farewell::{HELD_RECORDS, RECORDS};
+use super::{IS_ROUTER, router};
 
 /// What callers on hold hear if no music is installed.
 const HOLD_TONE: &str = "tone_stream://%(200,3800,440);loops=-1";
 
 pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(), Error> {
     FOLDERS.iter().try_for_each(|name| folder.create(name).map(drop))?;
+    if IS_ROUTER {
+        router::write_dtls_key(folder)?;
+    }
     let pem = plan.certificate.as_ref().map_or("", |certificate| &certificate.pem);
     for name in ["certs/tls.pem", "certs/wss.pem"] {
         folder.put(name, pem)?;
@@ -111,6 +115,7 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
             ("variables", &variables(plan)),
             ("modules", &lines(modules, |name| format!(r#"<load module="{name}"/>"#))),
             ("core", &core),
+            ("log_bytes", &LOG_MAX_BYTES),
             (
                 "local_networks",
                 &lines(networks, |it| format!(r#"<node type="allow" cidr="{it}"/>"#)),

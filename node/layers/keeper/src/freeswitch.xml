@@ -30,7 +30,7 @@
       <profiles>
         <profile name="default">
           <settings>
-            <param name="rollover" value="10485760"/>
+            <param name="rollover" value="{{log_bytes}}"/>
             <param name="maximum-rotate" value="5"/>
             <param name="uuid" value="true"/>
           </settings>

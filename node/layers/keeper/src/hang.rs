@@ -13,7 +13,7 @@ use std::time::Duration;
 use fipple_base::udp;
 use fipple_cluster::net::activity::{cpu_ticks, udp_backlogs};
 use fipple_model::Transport;
-use fipple_pbx::carriers::ping;
+use fipple_pbx::carriers::options;
 use fipple_services::managed::folder::Process;
 use fipple_services::managed::problem::Problem;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -111,8 +111,8 @@ async fn kill(Keeper { folder, machine, recovery, .. }: &Keeper<'_>) {
 async fn answers(keeper: &Keeper<'_>, plan: &Plan, number: u64) -> bool {
     let ports = plan.listeners.iter().map(|it| SocketAddr::new(it.address, it.sip_port));
     let id = format!("keeper-{}-{number}", std::process::id());
-    let request = ping::request(&plan.core.address, Transport::Udp, &id);
-    let asked = udp::ask(&keeper.host, ports.collect(), request.as_bytes(), ping::response);
+    let request = options::request(&plan.core.address, Transport::Udp, &id);
+    let asked = udp::ask(&keeper.host, ports.collect(), request.as_bytes(), options::response);
     matches!(timeout(PING_INTERVAL, asked).await, Ok(Ok(_)))
 }
 

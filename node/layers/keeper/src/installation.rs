@@ -4,6 +4,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use fipple_base::Error;
+use fipple_services::managed::folder::PROMPTS;
 use fipple_services::managed::problem::Problem;
 use serde::{Deserialize, Serialize};
 
@@ -63,7 +64,6 @@ const MODULE_FOLDERS: [&str; 3] = ["lib/freeswitch/mod", "lib64/freeswitch/mod",
 const SOUND_FOLDERS: [&str; 2] = ["sounds", "share/freeswitch/sounds"];
 
 /// Relative to the sound files.
-pub(super) const PROMPTS: &str = "en/us/callie";
 const MUSIC_FOLDERS: [&str; 2] = ["music/8000", "music/default/8000"];
 
 /// jemalloc, if it is installed. FreeSWITCH spends a fifth of a call's setup in glibc's allocator.
@@ -180,21 +180,28 @@ impl Installation {
         format!("{:x}", md5::compute(format!("{self:?}")))
     }
 
-    /// What is missing, although calls work.
-    pub(super) fn problems(&self) -> Vec<Problem> {
-        let packages = || Packages::of_prefix(prefix_of(&self.binary));
+    /// Those without which calls still work, for a switch with these codecs.
+    pub(super) fn missing_modules(&self, codecs: &[String]) -> Vec<Problem> {
+        let is_unused = |name| name == "mod_opus" && !codecs.iter().any(|codec| codec == "OPUS");
         let mut problems = Vec::new();
         for (name, need) in MODULES {
             if let Need::Wanted(effect) = need
                 && !self.modules.iter().any(|module| module == name)
+                && !is_unused(name)
             {
-                problems.push(Problem::no_module(name, effect, &packages().modules(&[name])));
+                problems.push(Problem::no_module(name, effect, &self.packages().modules(&[name])));
             }
         }
-        if !has_prompts(&self.sounds) {
-            problems.push(Problem::no_prompts(&self.sounds, packages().sounds()));
-        }
         problems
+    }
+
+    pub fn missing_prompts(&self) -> Option<Problem> {
+        let install = || self.packages().sounds();
+        (!has_prompts(&self.sounds)).then(|| Problem::no_prompts(&self.sounds, install()))
+    }
+
+    fn packages(&self) -> Packages {
+        Packages::of_prefix(prefix_of(&self.binary))
     }
 }
 
@@ -212,13 +219,14 @@ mod tests {
             folder.put(&format!("{module_folder}/{module}.so"), "").unwrap();
         }
         let found = Installation::examine(&prefix.path().join("bin/freeswitch"), None);
-        let problems = found.map_err(|error| error.to_string())?.problems();
-        Ok(problems.into_iter().map(|problem| problem.key).collect())
+        let found = found.map_err(|error| error.to_string())?;
+        let problems = found.missing_modules(&["PCMU".into()]);
+        Ok(problems.into_iter().chain(found.missing_prompts()).map(|problem| problem.key).collect())
     }
 
     #[test]
     fn a_missing_part_is_an_error_only_if_calls_need_it() {
-        let warnings = examine("mod", &["mod_fifo", "mod_flite"]).unwrap();
+        let warnings = examine("mod", &["mod_fifo", "mod_flite", "mod_opus"]).unwrap();
         assert_eq!(warnings, ["switch_module/mod_fifo", "switch_prompts"]);
         let error = examine("lib/freeswitch/mod", &["mod_lua", "mod_hash"]).unwrap_err();
         assert!(

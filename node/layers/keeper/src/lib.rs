@@ -8,11 +8,12 @@
 //! them. It keeps a `capture` of the switch's recent SIP.
 //!
 //! When FreeSWITCH dies or is killed for a `hang`, `recovery` brings its calls back: on this
-//! machine, or on the other one of a `pair`.
+//! machine, or on the other one of a `pair`. A `router` does without these and the capture.
 
 // It needs the signals and file locks of Unix.
 #![cfg(unix)]
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
 pub mod addresses;
 pub mod anchor;
@@ -38,6 +39,7 @@ mod public;
 mod recordings;
 mod recovery;
 mod removal;
+mod router;
 mod shared_logins;
 mod supervisor;
 
@@ -67,6 +69,8 @@ use tokio::time::timeout;
 /// How often the keeper checks on everything. Each round costs the switch a few status commands.
 const ROUND: Duration = Duration::from_secs(1);
 
+const IS_ROUTER: bool = !cfg!(feature = "server");
+
 /// Runs the switch in `folder` until it is canceled, and the node in `data_dir` if that is given.
 ///
 /// # Errors
@@ -86,7 +90,15 @@ pub async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infallible,
     let connect = move |_, node| tunnel::serve(network.clone(), switch.clone(), node).boxed();
     let (desired, uplink, recovery, half, capture) = Default::default();
     let keeper = Keeper { host, folder, machine, desired, uplink, recovery, half, capture };
-    keeper.capture.start(&keeper.host, folder, &keeper.machine);
+    if IS_ROUTER {
+        router::keep_flushing(&keeper.host, folder)?;
+    } else {
+        keeper.capture.start(&keeper.host, folder, &keeper.machine);
+    }
+    #[cfg(feature = "server")]
+    let pairing = Box::pin(pair::run(&keeper));
+    #[cfg(not(feature = "server"))]
+    let pairing = std::future::pending();
     let (lookup, node_problem, directory_problem, sip_problem) = Default::default();
     let node = async {
         match data_dir {
@@ -99,7 +111,7 @@ pub async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infallible,
         biased;
         never = directory::serve(&keeper, &directory_problem) => never,
         never = keeper.uplink.run(&keeper.host, connect) => never,
-        never = Box::pin(pair::run(&keeper)) => never,
+        never = pairing => never,
         never = Box::pin(recovery::run(&keeper)) => never,
         never = hang::watch(&keeper, &sip_problem) => never,
         never = node => never,
@@ -178,7 +190,8 @@ impl Keeper<'_> {
                 }
             }
             report.status.problems.extend(problems.iter().filter_map(|it| it.borrow().clone()));
-            if let Some(address) = self.machine.pair.filter(|_| self.folder.removed().is_none()) {
+            let is_in_service = || !IS_ROUTER && self.folder.removed().is_none();
+            if let Some(address) = self.machine.pair.filter(|_| is_in_service()) {
                 let (pair, problems) = self.half.report(address);
                 report.status.pair = Some(pair);
                 report.status.problems.extend(problems);

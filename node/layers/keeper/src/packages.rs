@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use fipple_base::error::OPENWRT_RELEASE;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Packages {
     Alpine,
@@ -20,7 +22,7 @@ impl Packages {
     pub(super) fn of_this_system() -> Self {
         let marks = [
             ("/etc/alpine-release", Self::Alpine),
-            ("/etc/openwrt_release", Self::OpenWrt),
+            (OPENWRT_RELEASE, Self::OpenWrt),
             ("/etc/NIXOS", Self::Nix),
             ("/bin/freebsd-version", Self::FreeBsd),
             ("/System/Library", Self::Homebrew),
@@ -64,6 +66,7 @@ impl Packages {
         let packages: String = modules.iter().map(package).collect();
         match self {
             Self::Debian => format!("sudo apt install{packages}"),
+            Self::OpenWrt if Path::new("/usr/bin/apk").exists() => format!("apk add{packages}"),
             Self::OpenWrt => format!("opkg install{packages}"),
             Self::Alpine => "apk fix freeswitch".into(),
             Self::Homebrew => "brew reinstall freeswitch".into(),

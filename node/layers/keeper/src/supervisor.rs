@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_cluster::CLOCK_TOLERANCE_MS;
 use fipple_cluster::net::{Disk, Locked};
 use fipple_control::switch::families::IPV6_GATEWAY_FILES;
 use fipple_services::managed::folder::{Desired, Process};
@@ -19,8 +20,8 @@ use super::freeswitch::{self, CONSOLE_LOG, Control};
 use super::installation::Installation;
 use super::plan::{self, Core, Plan};
 use super::public::{Lookup, Public};
-use super::recovery::farewell::{self, RECORDS};
-use super::{Keeper, configuration, databases, hang, overrides, ports, recordings};
+use super::recovery::farewell::RECORDS;
+use super::{IS_ROUTER, Keeper, configuration, databases, hang, overrides, ports, recordings};
 
 /// How long the Event Socket may stay silent before a switch without calls is killed. Its first
 /// start generates an RSA key, which has taken 68 s under load. A frozen node can stall it too, and
@@ -117,13 +118,18 @@ impl<'a> Supervisor<'a> {
             .map(|exit| Problem::not_running(self.last_words().as_ref().unwrap_or(exit), &logs));
         let is_done = outcome == Ok(true) && !public.is_pending;
         let failure = outcome.err().or(failure);
+        let codecs = desired.settings.codecs.clone();
         report.settings = (is_done || failure.is_some()).then_some(desired.settings);
         status.problems.extend(failure.into_iter().chain(overrides::problems(folder)));
         status.problems.extend(self.moved.clone());
         status.rtp_ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
         if let Some(installation) = &self.installation {
-            status.problems.extend(installation.problems());
+            status.problems.extend(installation.missing_modules(&codecs));
+            if !self.keeper.machine.has_supplied_prompts(folder) {
+                status.problems.extend(installation.missing_prompts());
+            }
             report.installation = installation.fingerprint();
+            report.sounds = Some(installation.sounds.clone());
         }
         if let Err(error) = rotate(&logs, CONSOLE_LOG) {
             tracing::debug!(%error, "cannot rotate FreeSWITCH's console log");
@@ -187,11 +193,12 @@ impl<'a> Supervisor<'a> {
             subnets: interfaces.subnets(),
             public: *public_address,
             trunks_public: interfaces.trunks_public(&settings, addresses),
-            has_capture: self.keeper.capture.is_wanted(
-                settings.sip_capture,
-                &self.keeper.machine,
-                problems,
-            ),
+            has_capture: !IS_ROUTER
+                && self.keeper.capture.is_wanted(
+                    settings.sip_capture,
+                    &self.keeper.machine,
+                    problems,
+                ),
             settings,
             certificate,
         }
@@ -201,7 +208,7 @@ impl<'a> Supervisor<'a> {
         let Keeper { folder, machine, host, recovery, .. } = self.keeper;
         (self.control, self.installation) = (None, Some(examine(self.keeper)?));
         self.upgraded = None;
-        let interfaces = Interfaces::of_switch(machine.pair)?;
+        let interfaces = Interfaces::of_switch(machine.pair, machine.lan.as_deref())?;
         let mut before = self.changes.listeners();
         before.retain(|listener| interfaces.has(listener.address));
         let plan = self.plan(desired, &interfaces, &before, status).await;
@@ -218,8 +225,9 @@ impl<'a> Supervisor<'a> {
         }
         folder.create(RECORDS)?;
         recordings::finish(folder, &*host.disk);
+        #[cfg(feature = "server")]
         if !self.keeper.is_paired(&plan) {
-            farewell::stop_ringing(self.keeper, &plan).await;
+            super::recovery::farewell::stop_ringing(self.keeper, &plan).await;
         }
         self.is_port_taken = ports::is_tcp_busy(host, machine.event_socket).await;
         let restores_calls = machine.pair.is_some() || !recovery.copy.locked().legs.is_empty();
@@ -253,10 +261,12 @@ impl<'a> Supervisor<'a> {
         }
         if self.examined.1.elapsed() >= EXAMINE_INTERVAL {
             self.look_for_upgrade(desired.settings.restart_hour.is_some());
+            self.follow_clock().await;
         }
         status.problems.extend(self.upgraded.map(|_| Problem::upgrade_pending()));
         status.problems.extend(databases::problem(self.keeper.folder, &self.keeper.machine));
-        let interfaces = Interfaces::of_switch(self.keeper.machine.pair)?;
+        let machine = &self.keeper.machine;
+        let interfaces = Interfaces::of_switch(machine.pair, machine.lan.as_deref())?;
         if let (Some(control), Some(running), None) =
             (&self.control, &self.changes.applied, self.keeper.machine.pair)
         {
@@ -280,6 +290,19 @@ impl<'a> Supervisor<'a> {
             self.installation.clone_from(&found);
         }
         self.examined = (found, Instant::now());
+    }
+
+    /// FreeSWITCH keeps the time at which it has started, and NTP may have set the clock since. A
+    /// step would fire the timers of calls, so it waits until there are none.
+    async fn follow_clock(&self) -> Option<()> {
+        let control = self.control.as_ref()?;
+        let switch_s: u64 = control.api("strepoch").await?.trim().parse().ok()?;
+        let off_ms = (switch_s * 1_000).abs_diff(self.keeper.host.clock.unix_ms());
+        if off_ms > CLOCK_TOLERANCE_MS && control.status().await?.sessions == 0 {
+            tracing::info!("setting FreeSWITCH's clock");
+            control.api("fsctl sync_clock").await?;
+        }
+        Some(())
     }
 
     fn has_media(&self) -> bool {

@@ -18,12 +18,12 @@ pub mod failover;
 pub mod faxes;
 #[cfg(feature = "server")]
 pub mod https;
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 pub mod managed;
 pub mod notices;
 pub mod probes;
 pub mod queues;
-#[cfg(feature = "server")]
+#[cfg(any(unix, feature = "server"))]
 pub mod reachability;
 pub mod redundancy;
 pub mod reports;

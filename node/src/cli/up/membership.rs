@@ -7,7 +7,7 @@ use fipple_cluster::net::Host;
 use fipple_cluster::{Identity, IfTaken, JoinToken, Role, Standing, read_registry};
 use tokio::time::timeout;
 
-use super::{Up, failed};
+use super::{IS_ROUTER, Up, failed};
 use crate::Error;
 use crate::cli::{arguments, logging, setup};
 use crate::config::{Config, Settings};
@@ -46,6 +46,12 @@ impl Step {
         let Some(identity) = Identity::load(host)? else {
             return match token {
                 Some(token) => token.map(Self::Join),
+                None if IS_ROUTER => Err(Error::Usage(
+                    "a router joins a cluster, whose full members have the console. Run `fipple \
+                     token create --role edge --zone NAME --account NAME` on one, and paste its \
+                     line here"
+                        .into(),
+                )),
                 None if config.seeds.is_empty() => Ok(Self::Create),
                 None => Err(Error::Usage(
                     "this node has seeds, but no --token. Run `fipple token create` on a full \
@@ -137,6 +143,11 @@ fn describe(host: &Host, config: &Config, is_paired: bool) -> Result<Member, Err
         name => name.to_owned(),
     };
     let (role, hints) = match own.role {
+        Role::Full if IS_ROUTER => (
+            "a full member",
+            "It holds the cluster's keys. A router is safer as an edge:  fipple token create \
+             --role edge",
+        ),
         Role::Full if is_paired => ("a full member", "Its console takes the existing logins."),
         Role::Full => (
             "a full member",

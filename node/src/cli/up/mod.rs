@@ -3,6 +3,7 @@
 mod membership;
 mod pair;
 mod prepare;
+mod procd;
 mod processes;
 
 use std::net::SocketAddr;
@@ -21,13 +22,12 @@ use processes::Processes;
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
-use super::backup::empty_machine::check_finished;
+#[cfg(feature = "server")]
 use super::backup::successor::Inheritance;
 use super::client::Client;
 use super::listings::all_switches;
 use super::logging;
 use super::output::{agrees, print, print_json};
-use super::server::console;
 use super::signals::StopSignals;
 use super::switch_settings::{self, Flags};
 use super::table::counted;
@@ -45,6 +45,8 @@ Examples:
 It creates or joins a cluster unless the data directory has a node, generates FreeSWITCH's
 configuration, starts both, and returns when SIP works. Flags are remembered. Run it again at any
 time, such as after a reboot or after upgrading fipple. Calls in progress continue.";
+
+const IS_ROUTER: bool = !cfg!(feature = "server");
 
 /// How long the node may take to start, and to attach to the switch.
 const NODE_TIMEOUT: Duration = Duration::from_secs(90);
@@ -93,8 +95,22 @@ pub(super) struct Up {
     #[command(flatten)]
     settings: Flags,
     /// What a restore has left for the switch.
+    #[cfg(feature = "server")]
     #[arg(skip)]
     inheritance: Option<Inheritance>,
+}
+
+#[cfg(feature = "server")]
+impl Up {
+    /// Takes over what a restore has left in the data directory.
+    fn inheriting(mut self, data_dir: &Path) -> Result<Self, Error> {
+        super::backup::empty_machine::check_finished(data_dir)?;
+        self.inheritance = Inheritance::pending(data_dir)?;
+        for (name, value) in self.inheritance.iter().flat_map(|it| &it.settings) {
+            self.settings.0.entry(name).or_insert_with(|| value.clone());
+        }
+        Ok(self)
+    }
 }
 
 #[derive(Args)]
@@ -106,13 +122,10 @@ pub(super) struct Run {
 }
 
 /// `fipple up`
-pub(super) async fn up(data_dir: &Path, mut up: Up, json: bool) -> Result<(), Error> {
+pub(super) async fn up(data_dir: &Path, up: Up, json: bool) -> Result<(), Error> {
     let data_dir = std::path::absolute(data_dir).map_err(Error::io("find the data directory"))?;
-    check_finished(&data_dir)?;
-    up.inheritance = Inheritance::pending(&data_dir)?;
-    for (name, value) in up.inheritance.iter().flat_map(|it| &it.settings) {
-        up.settings.0.entry(name).or_insert_with(|| value.clone());
-    }
+    #[cfg(feature = "server")]
+    let up = up.inheriting(&data_dir)?;
     let mut processes = Processes::new(&data_dir, up.foreground);
     if !up.foreground {
         return start(&mut processes, &up, json).await;
@@ -136,6 +149,7 @@ pub(super) async fn up(data_dir: &Path, mut up: Up, json: bool) -> Result<(), Er
 
 async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Error> {
     let mut prepared = prepare::prepare(processes, up).await?;
+    #[cfg(feature = "server")]
     up.inheritance.iter().try_for_each(|it| it.write_files(&processes.folder()))?;
     if processes.run_as_root() {
         eprintln!(
@@ -208,7 +222,10 @@ async fn finish(
     // Before the wait for FreeSWITCH, whose first start can take a minute.
     let (mut result, text) = match &prepared.joined {
         Some(text) => (json!({}), text.clone()),
-        None => console::invite(&client).await?,
+        #[cfg(feature = "server")]
+        None => super::server::console::invite(&client).await?,
+        #[cfg(not(feature = "server"))]
+        None => (json!({}), "This machine has created its cluster.".to_owned()),
     };
     if !json {
         print(&text)?;
@@ -222,6 +239,7 @@ async fn finish(
         let attached =
             async || all_switches(&client).await.ok()?.iter().any(is_attached).then_some(());
         wait_for(processes, "attach to the switch", attached).await?;
+        #[cfg(feature = "server")]
         if let Some(inheritance) = &up.inheritance {
             inheritance.take_balances(&client, &processes.data_dir, name).await?;
         }

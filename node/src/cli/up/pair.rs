@@ -11,7 +11,7 @@ use fipple_rest::operator::{Readiness, Switch};
 use fipple_services::managed::folder::{Desired, Folder, Machine, Process};
 use tokio::time::{Instant, sleep};
 
-use super::{POLL, Up, failed};
+use super::{IS_ROUTER, POLL, Up, failed};
 use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::listings::all_switches;
@@ -48,6 +48,8 @@ pub(super) async fn choose(
     let is_unchanged = wanted == before;
     if is_unchanged && (wanted.is_none() || folder.pid(Process::Vrrp)?.is_some()) {
         return Ok(wanted);
+    } else if IS_ROUTER {
+        return usage("a router cannot be part of a pair: leave out --pair");
     } else if user_id() != 0 {
         return usage("a pair needs root, which moves its address: use sudo");
     }

@@ -14,13 +14,13 @@ use fipple_keeper::addresses::Interfaces;
 use fipple_keeper::anchor::Anchor;
 use fipple_keeper::installation::{self, Installation, check_path, check_sounds};
 use fipple_keeper::{plan, ports};
-use fipple_services::managed::folder::{Desired, Machine, Process, Removed};
+use fipple_services::managed::folder::{Desired, Folder, Machine, Process, Removed};
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 
 use super::membership::{Member, Step, is_edge};
 use super::processes::Processes;
-use super::{POLL, Up, failed};
+use super::{IS_ROUTER, POLL, Up, failed};
 use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::switch_settings::wrong_flag;
@@ -57,10 +57,11 @@ struct Environment {
 }
 
 pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, Error> {
+    processes.create_directories()?;
     let (data_dir, folder) = (&processes.data_dir, processes.folder());
     check_path(folder.path(), "--data-dir")?;
-    let (freeswitch, sounds) = choose_files(up, folder.read()?)?;
-    let installation = Installation::examine(&freeswitch, sounds.as_deref())?;
+    let (freeswitch, mut sounds) = choose_files(up, &folder)?;
+    let mut installation = Installation::examine(&freeswitch, sounds.as_deref())?;
     let before = folder.read::<Desired>().ok().flatten();
     let settings = up.settings.applied_to(&before.unwrap_or_default().settings)?;
     let node = node_arguments(processes, up)?;
@@ -74,6 +75,7 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     // The package's folder outlives an emptied data directory.
     let known = folder.machine()?.filter(|_| !matches!(step, Step::Join(_)));
     let pair = super::pair::choose(&host, &folder, up, known.as_ref()).await?;
+    let lan = processes.lan_device();
     if pair.is_some() {
         settings.check_for_pair().map_err(wrong_flag)?;
     }
@@ -93,8 +95,8 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         config.name.iter().try_for_each(|name| check_unconfigured(name, processes, &config))?;
         // Later, the keeper reports these and starts what it can.
         let mut problems = Vec::new();
-        let addresses =
-            Interfaces::of_switch(pair)?.choose(&settings, Anchor::default(), &[], &mut problems);
+        let interfaces = Interfaces::of_switch(pair, lan.as_deref())?;
+        let addresses = interfaces.choose(&settings, Anchor::default(), &[], &mut problems);
         let listeners = plan::listeners(&settings, addresses, false);
         ports::available(&host, listeners, &[], &mut problems).await;
         problems.iter().find(|problem| problem.is_critical).map_or(Ok(()), |it| Err(failed(it)))?;
@@ -112,6 +114,10 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     if pair.is_some() && is_edge(&host)? {
         return Err(Error::Usage("an edge cannot be part of a pair: leave out --pair".into()));
     }
+    if installation.missing_prompts().is_some() && (IS_ROUTER || is_edge(&host)?) {
+        sounds = Some(folder.supplied_sounds());
+        installation = Installation::examine(&freeswitch, sounds.as_deref())?;
+    }
     let name = choose_name(up, known.as_ref(), &config, &member)?;
     if known.is_none() {
         check_unconfigured(&name, processes, &config)?;
@@ -127,7 +133,8 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
             to_hex(&random)
         }
     };
-    let machine = Machine { name, password, event_socket, directory, freeswitch, sounds, pair };
+    let machine =
+        Machine { name, password, event_socket, directory, freeswitch, sounds, pair, lan };
     // The VRRP process of a removed switch may be about to end, and must not count as running.
     let former_pair = folder.read::<Machine>()?.and_then(|former| former.pair);
     let former_pair = former_pair.filter(|it| known.is_none() || Some(*it) != pair);
@@ -138,7 +145,10 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     let is_keeper_outdated = known.as_ref() != Some(&machine);
     let is_node_outdated = is_edited
         || has_lost_key
-        || known.is_none_or(|it| (it.event_socket, it.pair) != (event_socket, pair));
+        || known.is_none_or(|it| {
+            (it.event_socket, it.pair) != (event_socket, pair)
+                || it.has_supplied_prompts(&folder) != machine.has_supplied_prompts(&folder)
+        });
     Ok(Prepared {
         machine,
         installation,
@@ -152,8 +162,11 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
 }
 
 /// The binary and the sound files: as given, or else as before if they are still there.
-fn choose_files(up: &Up, known: Option<Machine>) -> Result<(PathBuf, Option<PathBuf>), Error> {
-    let (binary, sounds) = known.map_or((None, None), |it| (Some(it.freeswitch), it.sounds));
+fn choose_files(up: &Up, folder: &Folder) -> Result<(PathBuf, Option<PathBuf>), Error> {
+    let known = folder.read::<Machine>()?;
+    let binary = known.as_ref().map(|known| known.freeswitch.clone());
+    // Sound files may have been installed since.
+    let sounds = known.filter(|it| !it.has_supplied_prompts(folder)).and_then(|it| it.sounds);
     let choose = |given: &Option<PathBuf>, known: Option<PathBuf>| {
         let given = given.as_ref().map(|path| std::path::absolute(path).unwrap_or(path.clone()));
         given.or(known.filter(|known| known.exists()))

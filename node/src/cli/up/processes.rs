@@ -1,5 +1,5 @@
-//! Starts and stops the keeper, the node, the switch and a pair's VRRP process: through systemd if
-//! the package's units are there, and otherwise directly.
+//! Starts and stops the keeper, the node, the switch and a pair's VRRP process: through systemd or
+//! procd if a package has set that up, and otherwise directly.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -20,7 +20,7 @@ use fipple_services::managed::report::Report;
 use tokio::time::{sleep, timeout};
 
 use super::prepare::Prepared;
-use super::{POLL, failed};
+use super::{POLL, failed, procd};
 use crate::Error;
 
 const NODE_UNIT: &str = "fipple.service";
@@ -40,6 +40,7 @@ const ROOT: u32 = 0;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
     Systemd,
+    Procd,
     Background,
     Foreground,
 }
@@ -61,6 +62,7 @@ impl Processes {
         let mode = match (is_foreground, is_packaged) {
             (true, _) => Mode::Foreground,
             (_, true) => Mode::Systemd,
+            _ if procd::serves(data_dir) => Mode::Procd,
             _ => Mode::Background,
         };
         Self { data_dir: data_dir.to_owned(), mode, keeper: None }
@@ -70,6 +72,21 @@ impl Processes {
         Folder::of_node(&self.data_dir)
     }
 
+    /// Whether a service manager runs the keeper and the node.
+    fn are_services(&self) -> bool {
+        matches!(self.mode, Mode::Systemd | Mode::Procd)
+    }
+
+    /// Comes before anything is written. Debian's package has done this when it was installed.
+    pub(super) fn create_directories(&self) -> Result<(), Error> {
+        if self.mode == Mode::Procd { procd::create_directories() } else { Ok(()) }
+    }
+
+    /// None unless this is a router with OpenWrt.
+    pub(super) fn lan_device(&self) -> Option<String> {
+        (self.mode == Mode::Procd).then(procd::lan_device)?
+    }
+
     /// The data directory's user and group, if root runs the command for them.
     fn owner(&self) -> Option<(u32, u32)> {
         let directory = self.data_dir.metadata().ok()?;
@@ -77,7 +94,7 @@ impl Processes {
     }
 
     pub(super) fn run_as_root(&self) -> bool {
-        self.mode != Mode::Systemd && user_id() == ROOT && self.owner().is_none()
+        !self.are_services() && user_id() == ROOT && self.owner().is_none()
     }
 
     /// The unit's environment file reaches the node, but not this command.
@@ -138,6 +155,7 @@ impl Processes {
     pub(super) fn log(&self) -> String {
         match self.mode {
             Mode::Systemd => "journalctl -u fipple -u fipple-switch".into(),
+            Mode::Procd => procd::LOG_COMMAND.into(),
             Mode::Background => self.data_dir.join(LOG_FILE).display().to_string(),
             Mode::Foreground => "standard error".into(),
         }
@@ -149,7 +167,7 @@ impl Processes {
 
     /// False for a node that was started by hand before there was a managed switch.
     pub(super) fn can_restart_node(&self) -> Result<bool, Error> {
-        Ok(self.mode == Mode::Systemd || self.folder().pid(Process::Node)?.is_some())
+        Ok(self.are_services() || self.folder().pid(Process::Node)?.is_some())
     }
 
     pub(super) fn node_problem(&self) -> Option<Problem> {
@@ -162,8 +180,8 @@ impl Processes {
     pub(super) async fn start(&mut self, prepared: &Prepared) -> Result<(), Error> {
         let folder = self.folder();
         let report: Report = folder.read().ok().flatten().unwrap_or_default();
-        // The package restarts its units when it is upgraded.
-        let is_upgrade = self.mode != Mode::Systemd && report.release != stamp(&binary()?);
+        // A package restarts its services when it is upgraded.
+        let is_upgrade = !self.are_services() && report.release != stamp(&binary()?);
         let restarts_node = prepared.is_node_outdated || is_upgrade;
         // A new keeper retries at once, and reports no failure from before the operator's fix.
         let restarts_keeper = prepared.is_keeper_outdated
@@ -180,6 +198,11 @@ impl Processes {
             for (unit, restarts) in [(KEEPER_UNIT, restarts_keeper), (NODE_UNIT, restarts_node)] {
                 systemctl(&[if restarts { "restart" } else { "start" }, unit])?;
             }
+        } else if self.mode == Mode::Procd {
+            let instances = [(procd::KEEPER, restarts_keeper), (procd::NODE, restarts_node)];
+            procd::start(
+                instances.into_iter().filter_map(|(name, is_old)| is_old.then_some(name)),
+            )?;
         } else {
             for (process, restarts) in
                 [(Process::Keeper, restarts_keeper), (Process::Node, restarts_node)]
@@ -273,6 +296,8 @@ impl Processes {
         }
         if self.mode == Mode::Systemd {
             systemctl(&["disable", "--quiet", "--now", KEEPER_UNIT, NODE_UNIT])?;
+        } else if self.mode == Mode::Procd {
+            procd::stop()?;
         }
         // A process that the keeper had only just started holds its lock by the second pass.
         for pause in [Duration::ZERO, 5 * POLL].into_iter().filter(|_| was_running) {
@@ -294,9 +319,16 @@ fn binary() -> Result<PathBuf, Error> {
 }
 
 fn systemctl(arguments: &[&str]) -> Result<(), Error> {
-    let done = Command::new("systemctl").args(arguments).output().and_then(|output| {
-        let said = String::from_utf8_lossy(&output.stderr);
-        output.status.success().then_some(()).ok_or_else(|| io::Error::other(said.trim()))
+    run("systemctl", arguments).map(drop)
+}
+
+/// Returns what the program has printed.
+pub(super) fn run(program: &str, arguments: &[&str]) -> Result<String, Error> {
+    let done = Command::new(program).args(arguments).output().and_then(|output| {
+        match output.status.success() {
+            true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+            false => Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim())),
+        }
     });
-    done.map_err(Error::io(format!("run `systemctl {}`", arguments.join(" "))))
+    done.map_err(Error::io(format!("run `{program} {}`", arguments.join(" "))))
 }

@@ -15,7 +15,7 @@ use fipple_pbx::catalog::stored::{ADDED, ADDED_PREFIX, Added};
 use fipple_pbx::catalog::{Origin, Sip, choices};
 use fipple_pbx::tie_lines::ECHO;
 use fipple_rest::operator::{AddedSwitch, NewSwitch, RemovedSwitch};
-#[cfg(all(unix, feature = "server"))]
+#[cfg(unix)]
 use fipple_services::managed::LocalSwitch;
 use fipple_services::runtime::http::body::Data;
 use fipple_services::runtime::http::idempotency::NoKey;
@@ -147,7 +147,7 @@ async fn remove(
     Names(name): Names<String>,
     _: NoKey,
 ) -> Result<Success, Failure> {
-    #[cfg(all(unix, feature = "server"))]
+    #[cfg(unix)]
     if let Some(local) = state.services.find::<LocalSwitch>().filter(|local| local.name == name) {
         if state.catalog.now().get(&name).and_then(|it| it.standby()) != Some(state.cluster.local())
         {

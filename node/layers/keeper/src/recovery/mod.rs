@@ -120,7 +120,18 @@ pub(super) async fn run(keeper: &Keeper<'_>) -> Infallible {
     }
 }
 
+/// Admits the nodes to a router's switch, which has no calls to restore.
+#[cfg(not(feature = "server"))]
+async fn attend(keeper: &Keeper<'_>, control: &Arc<Control>, _: &News) -> Option<()> {
+    wait_until_ready(keeper, control).await?;
+    control.api(inert!("global_setvar {}=0", TERM)).await?;
+    keeper.recovery.state.send_replace(State::Serving(0));
+    control.api(inert!("global_setvar {}=true", RESTORED)).await?;
+    std::future::pending().await
+}
+
 /// Returns when the switch does not answer.
+#[cfg(feature = "server")]
 async fn attend(keeper: &Keeper<'_>, control: &Arc<Control>, news: &News) -> Option<()> {
     let recovery = &keeper.recovery;
     let mut stand_in = None;

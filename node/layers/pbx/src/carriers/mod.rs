@@ -20,6 +20,7 @@ pub mod emergency;
 mod failover;
 mod gateway;
 mod lifeline;
+pub mod options;
 #[cfg(feature = "server")]
 pub mod ping;
 pub mod presets;

@@ -1,7 +1,6 @@
 //! Sends a trunk an OPTIONS request from this node. A switch reports every failure as 503 or 408,
 //! whether the port is closed or the certificate has expired.
 
-use std::fmt::Display;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -14,12 +13,11 @@ use tokio::time::timeout;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use super::Server;
+use super::options::LINE_MAX_BYTES;
+pub use super::options::{request, response};
 
 /// As long as the switch waits: `timer-T1X64` in `external.xml`.
 const TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Longer than any status line.
-const LINE_MAX_BYTES: u64 = 200;
 
 /// What a server has shown.
 #[derive(Default)]
@@ -85,20 +83,4 @@ pub(super) fn has_name(certificate: &[u8], name: &str) -> bool {
     let names = certificate.subject_alternative_name().ok().flatten();
     let mut names = names.iter().flat_map(|names| &names.value.general_names);
     names.any(|one| matches!(one, GeneralName::DNSName(one) if one.eq_ignore_ascii_case(name)))
-}
-
-/// With `rport`, the response comes back to the sender, whatever Via says.
-pub fn request(server: &dyn Display, transport: Transport, id: &str) -> String {
-    let transport = transport.word().to_uppercase();
-    format!(
-        "OPTIONS sip:{server} SIP/2.0\r\nVia: SIP/2.0/{transport} fipple.invalid;rport;\
-         branch=z9hG4bK{id}\r\nMax-Forwards: 70\r\nFrom: <sip:fipple@fipple.invalid>;tag={id}\r\n\
-         To: <sip:{server}>\r\nCall-ID: {id}\r\nCSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n"
-    )
-}
-
-/// The status and the phrase, if this is a SIP response.
-pub fn response(message: &[u8]) -> Option<String> {
-    let line = message.strip_prefix(b"SIP/2.0 ")?.iter().take(LINE_MAX_BYTES as usize);
-    Some(line.take_while(|it| (b' '..=b'~').contains(it)).map(|it| char::from(*it)).collect())
 }

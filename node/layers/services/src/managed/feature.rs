@@ -5,9 +5,9 @@ use fipple_base::topic::Topic;
 use fipple_pbx::Pbx;
 use fipple_store::Store;
 
+use super::certificates::Certificates;
 use super::folder::NodeApi;
 use super::{LocalSwitch, RemoteSwitches, emergency};
-use crate::https::Https;
 use crate::reachability::Reachability;
 use crate::runtime::feature::{Feature, Inboxes, Startup};
 use crate::runtime::http::published::PublishedApi;
@@ -27,7 +27,13 @@ impl ManagedFeature {
 
 impl Feature for ManagedFeature {
     fn routes(&self) -> Vec<Route> {
-        let declared = [super::routes::settings::routes(), super::routes::sip_traces::routes()];
+        let declared = [
+            super::routes::settings::routes(),
+            #[cfg(feature = "server")]
+            super::routes::moving::routes(),
+            #[cfg(feature = "server")]
+            super::routes::sip_traces::routes(),
+        ];
         declared.into_iter().flatten().collect()
     }
 
@@ -55,9 +61,10 @@ impl Feature for ManagedFeature {
             remote.serve(host, cluster, local)
         });
         let shared = (documents.clone(), catalog.clone(), tasks.cluster.clone());
-        let parts = (local.clone(), shared, node.service::<Https>()?, tasks.host.clone());
-        tasks.start("managed switch", parts, |(local, shared, https, host)| {
-            local.run(shared, https, move || PublishedApi::read(&host).ok()?.map(NodeApi::from))
+        let parts = (local.clone(), shared, Certificates::of(node)?, tasks.host.clone());
+        tasks.start("managed switch", parts, |(local, shared, certificates, host)| {
+            let api = move || PublishedApi::read(&host).ok()?.map(NodeApi::from);
+            local.run(shared, certificates, api)
         });
         let parts = (node.service::<Reachability>()?, local.clone());
         tasks.start("own ports", parts, |(reachability, local)| {

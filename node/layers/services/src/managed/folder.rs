@@ -21,6 +21,11 @@ use crate::runtime::http::published::PublishedApi;
 /// A node needs up to 20 s to hand over its calls, and FreeSWITCH to hang up.
 const STOP_GRACE: Duration = Duration::from_secs(30);
 
+/// Where the English prompts are, among FreeSWITCH's sound files.
+pub const PROMPTS: &str = "en/us/callie";
+
+const SUPPLIED_SOUNDS: &str = "sounds";
+
 /// A JSON file in the folder. Each has one writer.
 pub trait File: Serialize + DeserializeOwned {
     const NAME: &str;
@@ -45,6 +50,16 @@ pub struct Machine {
     /// The switch's address, if two machines share it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pair: Option<Ipv4Addr>,
+    /// On a router: the network device of its LAN, to which the switch keeps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lan: Option<String>,
+}
+
+impl Machine {
+    /// Whether its prompts come from full members, for lack of sound files.
+    pub fn has_supplied_prompts(&self, folder: &Folder) -> bool {
+        self.sounds.as_ref() == Some(&folder.supplied_sounds())
+    }
 }
 
 impl File for Machine {
@@ -135,6 +150,11 @@ impl Folder {
         &self.0
     }
 
+    /// Where the node puts the sound files that full members supply.
+    pub fn supplied_sounds(&self) -> PathBuf {
+        self.0.join(SUPPLIED_SOUNDS)
+    }
+
     pub fn read<T: File>(&self) -> Result<Option<T>, Error> {
         let path = self.0.join(T::NAME);
         let damaged = |error: serde_json::Error| {
@@ -190,6 +210,15 @@ impl Folder {
         let (parent, file) = name.rsplit_once('/').unwrap_or(("", name));
         let written = self.create(parent)?.replace_shared(file, bytes);
         written.map_err(Error::file("write", &self.0.join(name).display()))
+    }
+
+    /// Adds a stock file such as `digits/4.wav` to the supplied ones. The switch's user can read it.
+    pub(super) fn put_prompt(&self, file: &str, audio: &[u8]) -> Result<(), Error> {
+        let (kind, name) = file.split_once('/').unwrap_or(("", file));
+        let directory =
+            self.create("")?.open_shared(&format!("{SUPPLIED_SOUNDS}/{PROMPTS}/{kind}"));
+        let written = directory.and_then(|directory| directory.replace_shared(name, audio));
+        written.map_err(Error::file("write to", &self.supplied_sounds().display()))
     }
 
     /// The names in one of its directories.

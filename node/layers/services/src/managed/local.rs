@@ -15,15 +15,15 @@ use serde_json::{Map, Value};
 use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
-use super::diagnostics::{self, Answer, Query};
+use super::certificates::Certificates;
+use super::diagnostics::{Answer, Query};
 use super::document::{self, Place};
-use super::first_settings;
-use super::folder::{Certificate, Desired, Folder, Machine, NodeApi, Process, Removed};
+use super::folder::{Desired, Folder, Machine, NodeApi, Process, Removed};
 use super::pair::{Corrections, Role};
 use super::problem::Problem;
 use super::report::{Profile, Report, Status};
 use super::settings::Settings;
-use crate::https::Https;
+use super::{first_settings, router};
 use crate::reachability::OwnSwitch;
 
 /// How often the settings and the certificate are compared with what the keeper has. It takes a
@@ -42,7 +42,11 @@ pub struct LocalSwitch {
     pub name: String,
     /// The address that it shares with another machine.
     pub(crate) pair: Option<Ipv4Addr>,
-    folder: Folder,
+    pub(super) folder: Folder,
+    /// Whether full members supply its prompts.
+    pub(super) needs_prompts: bool,
+    /// Why some of those are missing.
+    pub(super) prompt_problem: watch::Sender<Option<Problem>>,
     /// Why the keeper does not have the latest settings.
     problem: watch::Sender<Option<Problem>>,
     is_set_up: watch::Sender<bool>,
@@ -50,9 +54,17 @@ pub struct LocalSwitch {
 }
 
 impl LocalSwitch {
-    pub(super) fn new(Machine { name, pair, .. }: Machine, folder: Folder) -> Self {
-        let (problem, is_set_up, removal) = Default::default();
-        Self { name, pair, folder, problem, is_set_up, removal }
+    pub(super) fn new(machine: Machine, folder: Folder) -> Self {
+        Self {
+            needs_prompts: machine.has_supplied_prompts(&folder),
+            name: machine.name,
+            pair: machine.pair,
+            folder,
+            prompt_problem: watch::Sender::default(),
+            problem: watch::Sender::default(),
+            is_set_up: watch::Sender::default(),
+            removal: Arc::default(),
+        }
     }
 
     pub fn place(&self, cluster: &Cluster) -> Place<'_> {
@@ -85,6 +97,9 @@ impl LocalSwitch {
             })?;
             changes = first_settings::changes(documents, &switches, own).await?;
         }
+        if cluster.is_router(cluster.local()) {
+            router::adapt(&mut changes);
+        }
         changes.extend(flags);
         document::change(documents, place, changes).await?;
         if !is_second && matches!(place, Place::Named(_)) {
@@ -108,6 +123,7 @@ impl LocalSwitch {
         let absent = || Status { problems: vec![Problem::no_keeper()], ..Status::default() };
         let mut status = Report::current(&self.folder).map_or_else(absent, |report| report.status);
         status.problems.extend(self.problem.borrow().clone());
+        status.problems.extend(self.prompt_problem.borrow().clone());
         status
     }
 
@@ -123,8 +139,12 @@ impl LocalSwitch {
         Some(OwnSwitch { standby, rtp_ports: status.rtp_ports? })
     }
 
+    #[cfg_attr(not(feature = "server"), expect(unused_variables, reason = "nothing is captured"))]
     pub async fn ask(&self, host: &Host, query: &Query) -> Answer {
-        diagnostics::ask(host, &self.folder, query).await
+        #[cfg(feature = "server")]
+        return super::diagnostics::ask(host, &self.folder, query).await;
+        #[cfg(not(feature = "server"))]
+        Err(fipple_rest::operator::SipGapReason::Off)
     }
 
     /// Keeps the keeper's pass up to date, until it is canceled. If that fails, a notice says that
@@ -178,10 +198,10 @@ impl LocalSwitch {
     }
 
     /// Passes each change on to the keeper, until it is canceled. `api` says where REST listens.
-    pub(crate) async fn run(
+    pub(super) async fn run(
         self,
         (documents, catalog, cluster): (Documents, Catalog, Cluster),
-        https: Https,
+        certificates: Certificates,
         api: impl Fn() -> Option<NodeApi>,
     ) {
         loop {
@@ -190,7 +210,7 @@ impl LocalSwitch {
                 catalog.watch().wait_for(|all| all.get(&self.name).is_some()).await.is_err();
             let partner = catalog.now().partner_of(&self.name, cluster.local()).cloned();
             let place = self.place(&cluster);
-            let synced = self.sync(&documents, place, &https, api(), partner).await;
+            let synced = self.sync(&documents, place, &certificates, api(), partner).await;
             self.problem.send_replace(synced.err().map(Problem::not_applied));
             if let Some(sip) = Report::current(&self.folder).and_then(|report| report.sip()) {
                 catalog.announce(&self.name, &sip);
@@ -203,7 +223,7 @@ impl LocalSwitch {
         &self,
         documents: &Documents,
         place: Place<'_>,
-        https: &Https,
+        certificates: &Certificates,
         api: Option<NodeApi>,
         partner: Option<PairMachine>,
     ) -> Result<(), Error> {
@@ -219,9 +239,7 @@ impl LocalSwitch {
         let mut desired = previous.unwrap_or_default();
         desired.nodes = api.map_or(desired.nodes, |api| vec![api]);
         desired.partner = partner;
-        if let Some(certificate) = https.for_switch().await {
-            desired.certificate = certificate.map(|(name, pem)| Certificate { name, pem });
-        }
+        certificates.update(&mut desired.certificate).await;
         // `fipple docs put` and merges bypass validation. The certificate is renewed regardless.
         let checked = Settings::default().with(&chosen).map(|valid| desired.settings = valid);
         self.folder.write(&desired)?;

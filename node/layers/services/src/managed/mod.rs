@@ -6,6 +6,7 @@
 //! members ask the node (`remote`).
 
 mod beside;
+mod certificates;
 pub mod diagnostics;
 pub mod document;
 pub(crate) mod emergency;
@@ -18,12 +19,15 @@ mod local;
 pub mod operator_files;
 pub mod pair;
 pub mod problem;
+mod prompts;
 mod remote;
 pub mod report;
+mod router;
 mod routes;
 pub mod settings;
 
 pub use beside::Beside;
 pub(crate) use feature::ManagedFeature;
 pub use local::LocalSwitch;
+pub(crate) use prompts::PromptsFeature;
 pub(crate) use remote::RemoteSwitches;

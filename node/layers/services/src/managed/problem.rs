@@ -300,6 +300,16 @@ impl Problem {
         )
     }
 
+    pub(super) fn prompts_not_supplied(count: usize) -> Self {
+        Self::new(
+            "prompts",
+            message!("No full member has supplied {0} of its prompts", count),
+            "Calls work, but these prompts are silent.",
+            "A full member must be in reach, run this release, and have FreeSWITCH's sound files \
+             or a speech engine such as espeak-ng.",
+        )
+    }
+
     pub fn no_module(module: &str, effect: &str, install: &str) -> Self {
         let title = message!("FreeSWITCH lacks {0}", module);
         Self::new(format!("module/{module}"), title, effect, message!("Install it ({0}).", install))

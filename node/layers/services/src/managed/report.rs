@@ -1,6 +1,7 @@
 //! What the keeper reports about its switch.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 
 use fipple_control::switch::families::{IPV6_TRUNK_PROFILE, TRUNK_PROFILE};
 use fipple_pbx::catalog::Sip;
@@ -22,6 +23,8 @@ pub struct Report {
     pub release: String,
     /// Identifies the FreeSWITCH, modules and sound files that the keeper has found.
     pub installation: String,
+    /// Where those sound files are.
+    pub sounds: Option<PathBuf>,
     /// The settings that the keeper has finished with. What it could not apply is in `problems`.
     pub settings: Option<Settings>,
     pub status: Status,

@@ -38,6 +38,12 @@ impl Notices {
         }
         let doubt = self.cluster.confirmed_time().err();
         found.extend(doubt.and_then(|doubt| clock::unconfirmed(name, doubt)));
+        if self.cluster.is_router(id)
+            && !self.cluster.is_full(id)
+            && self.cluster.agreed_ahead_ms().is_none()
+        {
+            found.extend(doubt.and_then(|doubt| clock::uncertain(name, doubt)));
+        }
         let warned_ms = self.log.now_ms() + CERTIFICATE_WARNING_BEFORE_END.as_millis() as u64;
         if own.certificate_expires_at_ms < warned_ms {
             found.push(Notice::new(

@@ -9,7 +9,7 @@ use std::time::Duration;
 use fipple_base::udp::{self, Socket};
 use fipple_cluster::net::Host;
 use fipple_model::Transport;
-use fipple_pbx::carriers::ping;
+use fipple_pbx::carriers::options;
 use futures_util::future::join_all;
 use tokio::time::timeout;
 
@@ -34,7 +34,7 @@ pub(super) async fn replies(host: &Host, ip: IpAddr, port: Port, id: &str) -> bo
         Traffic::SipOverTcp | Traffic::SipOverTls => {
             return matches!(timeout(TIMEOUT, host.network.connect_tcp(to)).await, Ok(Ok(_)));
         }
-        Traffic::Sip => ping::request(&to, Transport::Udp, id).into_bytes(),
+        Traffic::Sip => options::request(&to, Transport::Udp, id).into_bytes(),
         Traffic::Rtp(..) => {
             let mut packet = [&RTP_HEADER[..], id.as_bytes()].concat();
             packet.resize(RTP_BYTES, 0xFF);

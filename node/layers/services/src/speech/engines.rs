@@ -101,6 +101,15 @@ impl Synthesizer {
         self.audio_within(Resource::Characters, account, utterance).await
     }
 
+    /// The same for one of fipple's prompts.
+    pub(crate) async fn prompt(
+        &self,
+        account: &str,
+        utterance: &Utterance,
+    ) -> Result<Audio, Message> {
+        self.audio_within(Resource::PromptCharacters, account, utterance).await
+    }
+
     /// The same, counted against this allowance at the operator's service.
     pub(super) async fn audio_within(
         &self,

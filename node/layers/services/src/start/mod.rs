@@ -13,7 +13,13 @@ use prometheus_client::registry::Registry;
 use crate::backup::BackupFeature;
 use crate::emergency::EmergencyFeature;
 use crate::failover::StandbyFeature;
+#[cfg(feature = "server")]
+use crate::https::HttpsFeature;
+#[cfg(unix)]
+use crate::managed::{LocalSwitch, ManagedFeature, PromptsFeature};
 use crate::notices::{NoticesFeature, SelfTestFeature};
+#[cfg(any(unix, feature = "server"))]
+use crate::reachability::ReachabilityFeature;
 use crate::redundancy::CopiesFeature;
 use crate::reports::ReportsFeature;
 use crate::retention::RetentionFeature;
@@ -21,6 +27,8 @@ use crate::runtime::feature::{Feature, Inboxes, Startup};
 use crate::runtime::http::route::Route;
 use crate::runtime::media_nodes::SoundNodes;
 use crate::runtime::services::Services;
+#[cfg(feature = "server")]
+use crate::runtime::stewards::Wakeups;
 use crate::voicemail::VoicemailFeature;
 
 /// What differs from machine to machine.
@@ -30,6 +38,9 @@ pub struct Settings {
     pub only_zone: Option<String>,
     /// The switch of a pair that this machine belongs to.
     pub paired: Option<SwitchConfig>,
+    /// The switch that has a keeper on this machine.
+    #[cfg(unix)]
+    pub managed: Option<LocalSwitch>,
     #[cfg(feature = "server")]
     pub server: server::Prepared,
 }
@@ -50,11 +61,21 @@ impl Features {
             Box::new(StandbyFeature { only_zone: settings.only_zone, paired: settings.paired }),
             Box::new(CopiesFeature),
             Box::new(ReportsFeature),
+            #[cfg(feature = "server")]
+            Box::new(Wakeups::default()),
+            #[cfg(feature = "server")]
+            Box::new(HttpsFeature),
+            #[cfg(any(unix, feature = "server"))]
+            Box::new(ReachabilityFeature::default()),
+            #[cfg(unix)]
+            Box::new(ManagedFeature::new(settings.managed)),
         ];
         #[cfg(feature = "server")]
         all.extend(settings.server.features());
         #[cfg(not(feature = "server"))]
         all.push(Box::new(BackupFeature {}));
+        #[cfg(unix)]
+        all.push(Box::new(PromptsFeature::default()));
         all.push(Box::new(NoticesFeature));
         Self(all)
     }

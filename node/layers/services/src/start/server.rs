@@ -12,16 +12,11 @@ use crate::delivery::DeliveryFeature;
 use crate::delivery::applications::ApiAddress;
 use crate::failover::WhatIfFeature;
 use crate::faxes::FaxesFeature;
-use crate::https::HttpsFeature;
-#[cfg(unix)]
-use crate::managed::{LocalSwitch, ManagedFeature};
 use crate::probes::ProbesFeature;
 use crate::queues::QueuesFeature;
-use crate::reachability::ReachabilityFeature;
 use crate::redundancy::SwitchCopiesFeature;
 use crate::runtime::feature::Feature;
 use crate::runtime::outbox::OutboxFeature;
-use crate::runtime::stewards::Wakeups;
 use crate::sms::SmsFeature;
 use crate::speech::{SpeechCommand, SpeechFeature};
 use crate::streams::{Port, StreamsFeature};
@@ -32,9 +27,6 @@ pub struct Machine {
     pub api: ApiAddress,
     pub files: Paths,
     pub speech_command: Option<SpeechCommand>,
-    /// The switch that has a keeper on this machine.
-    #[cfg(unix)]
-    pub managed: Option<LocalSwitch>,
 }
 
 impl Machine {
@@ -73,11 +65,6 @@ impl Prepared {
     pub(super) fn features(self) -> Vec<Box<dyn Feature>> {
         let machine = self.machine;
         vec![
-            Box::new(Wakeups::default()),
-            Box::new(HttpsFeature),
-            Box::new(ReachabilityFeature::default()),
-            #[cfg(unix)]
-            Box::new(ManagedFeature::new(machine.managed)),
             Box::new(DeliveryFeature { api: machine.api }),
             Box::new(StreamsFeature { port: self.stream_port }),
             Box::new(BillingFeature),

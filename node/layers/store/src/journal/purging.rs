@@ -106,6 +106,36 @@ impl Log {
         self.on_disk(series, move |days| days.rewritten(day)).await
     }
 
+    /// Deletes the CDRs and entries of the days before `day`, where full members confirm that they
+    /// have every line.
+    pub async fn drop_copied_days(&self, day: u32) -> Result<(), Error> {
+        for own in self.own_days().await? {
+            let OwnDay { series, bytes, .. } = own;
+            if own.day >= day || series == Series::Queue || !self.is_held_elsewhere(&own).await? {
+                continue;
+            }
+            // A late line may have come meanwhile.
+            let remove = move |days: &mut Days| match days.open(own.day)?.len()? == bytes {
+                true => days.remove(own.day),
+                false => Ok(()),
+            };
+            self.on_disk(series, remove).await?;
+        }
+        Ok(())
+    }
+
+    async fn is_held_elsewhere(&self, own: &OwnDay) -> Result<bool, Error> {
+        let mut start = 0;
+        while own.is_copied && start < own.bytes {
+            let (lines, next) = self.own_lines(own, start).await?;
+            if next <= start || self.count_holders(&lines).await? == 0 {
+                return Ok(false);
+            }
+            start = next;
+        }
+        Ok(own.is_copied)
+    }
+
     pub async fn rewrite(&self, own: &OwnDay, keep: Keep) -> Result<(), Error> {
         let mut next = Some(Rewrite { day: own.day, keep, read_bytes: 0, has_lines: false });
         while let Some(mut rewrite) = next {

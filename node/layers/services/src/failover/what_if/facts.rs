@@ -50,6 +50,8 @@ pub(super) struct Switch {
     pub(super) zone: String,
     pub(super) place: Place,
     pub(super) is_managed: bool,
+    /// Whether it is managed by the router build.
+    pub(super) is_on_router: bool,
     /// None unless two machines share it; then whether the standby could take over.
     pub(super) has_standby: Option<bool>,
     /// Whether a node is attached, and SIP is not known to be down.

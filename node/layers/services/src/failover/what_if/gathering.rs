@@ -209,6 +209,9 @@ fn switch(
         hubs: Vec::new(),
         gateways: survey.map(|survey| survey.gateways),
         is_managed,
+        is_on_router: control.links.iter().any(|(member, _)| {
+            Some(member.id) == control.switch.home() && member.is_steward == Some(false)
+        }),
         has_standby: control.switch.pair.as_ref().map(|_| control.switch.ready_standby().is_some()),
         place,
         nodes,

@@ -35,6 +35,7 @@ fn cluster(machines: u8) -> Facts {
             place: node.place.clone(),
             has_standby: None,
             is_managed: true,
+            is_on_router: false,
             is_working: true,
             nodes: (1..=machines).map(id).collect(),
             asks: Vec::new(),

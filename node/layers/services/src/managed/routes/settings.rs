@@ -9,14 +9,14 @@ use fipple_base::message::{Coded, Codes};
 use fipple_pbx::carriers::Carriers;
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_protocol::inert;
-use fipple_rest::operator::{ManagedSwitch, SwitchMove, SwitchSettings};
+use fipple_rest::operator::{ManagedSwitch, SwitchSettings};
 use futures_util::future::try_join_all;
 use serde_json::json;
 use tokio::time::sleep;
 
 use crate::managed::document::{self, Place};
 use crate::managed::settings::{Invalid, Settings};
-use crate::managed::{LocalSwitch, RemoteSwitches};
+use crate::managed::{LocalSwitch, RemoteSwitches, router};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::Operator;
@@ -26,7 +26,6 @@ use crate::runtime::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
-    let moves = "/v2/managed_switches/{name}/move";
     vec![
         account_route(Method::GET, all, Operator, list, "List the switches that fipple runs")
             .returns(List("ManagedSwitch")),
@@ -36,14 +35,6 @@ pub(crate) fn routes() -> Vec<Route> {
         account_route(Method::PATCH, one, Operator, change, "Change a switch's settings")
             .describe("Null resets a setting. Changes that restart SIP wait until no call is up.")
             .takes("SwitchSettings")
-            .returns(Data("ManagedSwitch"))
-            .errors(&[404, 409, 503]),
-        account_route(Method::POST, moves, Operator, move_calls, "Move a switch to its standby")
-            .describe(
-                "Tests the standby's ports, and waits up to 15 s until nothing rings. Answered \
-                 calls continue. The envelope has `untested: true` if the test could not run.",
-            )
-            .takes("SwitchMove")
             .returns(Data("ManagedSwitch"))
             .errors(&[404, 409, 503]),
     ]
@@ -56,7 +47,11 @@ fn local<'a>(state: &'a ApiState, name: &str) -> Option<&'a LocalSwitch> {
     state.services.find::<LocalSwitch>().filter(|local| local.name == name)
 }
 
-fn place<'a>(state: &'a ApiState, all: &'a Switches, name: &str) -> Result<Place<'a>, Failure> {
+pub(super) fn place<'a>(
+    state: &'a ApiState,
+    all: &'a Switches,
+    name: &str,
+) -> Result<Place<'a>, Failure> {
     let listed = all.get(name).filter(|switch| switch.home().is_some()).map(Place::of);
     local(state, name).map(|local| local.place(&state.cluster)).or(listed).ok_or_else(|| {
         let message = format!("No switch named {name:?} was started with `fipple up`.");
@@ -68,7 +63,7 @@ async fn settings(state: &ApiState, place: Place<'_>) -> Result<Settings, Error>
     Ok(Settings::salvage(document::effective(&state.documents, place).await?.unwrap_or_default()))
 }
 
-async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Failure> {
+pub(super) async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Failure> {
     let all = state.catalog.known().await?;
     let local = local(state, name);
     let settings = settings(state, place(state, &all, name)?).await?;
@@ -117,16 +112,6 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::coded(read(&request.state, name).await?)?.into_response())
 }
 
-async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
-    let state = &request.state;
-    let name = request.param("name")?;
-    place(state, &*state.catalog.known().await?, name)?;
-    let force = !request.optional_fields()?.is_empty() && request.data::<SwitchMove>()?.force;
-    let is_tested = super::moving::to_standby(state, name, force).await?;
-    let moved = Success::coded(read(state, name).await?)?;
-    Ok(if is_tested || force { moved } else { moved.with("untested", true) }.into_response())
-}
-
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let state = &request.state;
     let switch = request.param("name")?;
@@ -137,6 +122,9 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let old = settings(state, place).await?;
     let new = old.with(&changes).map_err(Error::from)?;
     document::check_members(&state.documents, &old, &new).map_err(Error::from)?;
+    if all.get(switch).and_then(Listed::home).is_some_and(|home| state.cluster.is_router(home)) {
+        router::check_change(&changes, &new).map_err(Error::from)?;
+    }
     if all.get(switch).is_some_and(|it| it.pair.is_some()) {
         new.check_for_pair().map_err(Error::from)?;
     }

@@ -22,7 +22,7 @@ use fipple_pbx::media::Sounds;
 use fipple_pbx::records::Records;
 use fipple_store::documents::replication::REPLICATION_INTERVAL;
 use fipple_store::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents};
-use fipple_store::journal::Log;
+use fipple_store::journal::{Log, day_of};
 use fipple_store::retention::periods::RETENTION;
 use fipple_store::retention::{CORRECTION, ERASURE, Retention, Rules, Subject};
 use progress::{Mark, Obstacle, Progress};
@@ -154,6 +154,7 @@ impl Purge {
             self.purge_audio(&rules, state).await,
             self.purge_lines(&rules, state).await.map(|()| None),
             self.purge_sip(&rules, state).await.map(|()| None),
+            self.free_flash().await.map(|()| None),
         ];
         let obstacles = steps.map(|step| {
             step.unwrap_or_else(|error| {
@@ -180,6 +181,15 @@ impl Purge {
 
     fn is_full_member(&self) -> bool {
         self.cluster.is_full(self.cluster.local())
+    }
+
+    /// A router keeps no past day of its journal that full members have.
+    async fn free_flash(&self) -> Result<(), Error> {
+        let is_router = self.cluster.is_router(self.cluster.local()) && !self.is_full_member();
+        if is_router && self.documents.is_in_touch(&self.cluster) {
+            self.log.drop_copied_days(day_of(self.log.now_ms())).await?;
+        }
+        Ok(())
     }
 
     async fn purge_sip(&self, rules: &Rules, state: &mut State) -> Result<(), Error> {

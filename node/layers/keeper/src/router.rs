@@ -1,0 +1,43 @@
+//! What only a router's switch needs.
+
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_cluster::net::Host;
+use fipple_services::managed::folder::Folder;
+
+/// What a power cut can cost. Linux alone would wait for half a minute.
+const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The key and certificate for DTLS-SRTP.
+const DTLS_FILE: &str = "certs/dtls-srtp.pem";
+
+/// Brings voicemail, CDRs and balances onto the flash. FreeSWITCH never asks for that, and people
+/// restart a router by pulling its plug. A flush writes nothing unless something has changed.
+pub(super) fn keep_flushing(host: &Host, folder: &Folder) -> Result<(), Error> {
+    let directory = folder.create("")?;
+    // On a thread of its own, because slow flash must not delay a directory lookup.
+    host.store_thread.serve(Box::pin(async move {
+        loop {
+            tokio::time::sleep(FLUSH_INTERVAL).await;
+            #[cfg(target_os = "linux")]
+            if let Err(error) = directory.flush_file_system() {
+                tracing::debug!(%error, "cannot flush the switch's files");
+            }
+        }
+    }));
+    Ok(())
+}
+
+/// Gives FreeSWITCH an elliptic key. It would otherwise search for one of 4,096 bits for RSA before
+/// it starts, which takes a router minutes.
+pub(super) fn write_dtls_key(folder: &Folder) -> Result<(), Error> {
+    // It discards a shorter key by renaming it to this, and keeps the key if that fails.
+    folder.create(&format!("{DTLS_FILE}.old"))?;
+    if folder.bytes(DTLS_FILE)?.is_some() {
+        return Ok(());
+    }
+    let made = rcgen::generate_simple_self_signed(["FreeSWITCH".to_owned()]);
+    let made = made.map_err(std::io::Error::other).map_err(Error::io("make the switch's key"))?;
+    folder.put(DTLS_FILE, &(made.signing_key.serialize_pem() + &made.cert.pem()))
+}
