@@ -68,6 +68,13 @@ pub fn call_id(
 
 /// Returns as soon as the switch has the call.
 pub async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed, Failure> {
+    // A client that disconnects must not end its key's turn, because its call may still come.
+    let state = state.clone();
+    let placing = fipple_cluster::spawn(async move { place_in_turn(&state, call).await });
+    placing.await.map_err(|_| may_be_placed())?
+}
+
+async fn place_in_turn(state: &Arc<ApiState>, call: NewCall) -> Result<Placed, Failure> {
     let NewCall { account, id, is_keyed, .. } = &call;
     let _turn = if *is_keyed { Some(state.key_turns.wait_for(id).await) } else { None };
     let switches = switches_of(state, account);
