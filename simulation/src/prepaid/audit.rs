@@ -387,7 +387,7 @@ impl Audit {
             let entries = ledger.iter().filter(|entry| entry["id"] == **uuid);
             // Its pot books a leg that has died with its switch, which may recover it later still.
             let is_lost = |entry: &Value| entry["metadata"]["lost_with_switch"] == true;
-            let was_given_up = leg.is_down && entries.clone().any(is_lost);
+            let was_given_up = leg.recovered.is_some() && entries.clone().any(is_lost);
             let booked: Vec<_> = entries.map(|entry| millionths(&entry["amount"])).collect();
             let record = records.iter().find(|record| record["uuid"] == **uuid);
             let price = record.and_then(|record| record.get("price")).map(millionths);
