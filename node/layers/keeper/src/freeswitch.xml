@@ -71,11 +71,7 @@
     </configuration>
     <configuration name="lua.conf">
       <settings>
-        <!-- Ends prepaid calls on time after a crash, even if no node is running. -->
-        <param name="startup-script" value="fipple_credit.lua start"/>
-        <param name="startup-script" value="fipple_state.lua start"/>
-        <param name="startup-script" value="fipple_comfort.lua start"/>
-        <param name="startup-script" value="fipple_resolver.lua start"/>
+        <param name="startup-script" value="fipple_startup.lua fipple_credit.lua fipple_state.lua fipple_comfort.lua fipple_resolver.lua"/>
       </settings>
     </configuration>
     <configuration name="sofia.conf">

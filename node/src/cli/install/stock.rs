@@ -109,10 +109,9 @@ fn core(text: &str) -> String {
 /// prepaid calls on time, give waiting callers a tone, and accept calls from trunks' servers, even
 /// if no node is running.
 fn lua(text: &str) -> String {
-    let line = |script| format!("{} value=\"{script} start\"/>", parameter("startup-script"));
-    let scripts =
-        ["fipple_recovery.lua", "fipple_credit.lua", "fipple_comfort.lua", "fipple_resolver.lua"];
-    insert(&undo(text), "</settings>", &scripts.map(line))
+    let scripts = "fipple_recovery.lua fipple_credit.lua fipple_comfort.lua fipple_resolver.lua";
+    let line = format!("{} value=\"fipple_startup.lua {scripts}\"/>", parameter("startup-script"));
+    insert(&undo(text), "</settings>", &[line])
 }
 
 /// What an earlier release has added stays: flows may play `http_cache://` URLs.

@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 74] = [
+pub const SCRIPTS: [(&str, Packed); 75] = [
     ("fipple_inert.lua", packed!("fipple_inert.lua")),
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
@@ -57,6 +57,7 @@ pub const SCRIPTS: [(&str, Packed); 74] = [
     ("fipple_busy.lua", packed!("fipple_busy.lua")),
     ("fipple_beep.lua", packed!("fipple_beep.lua")),
     ("fipple_comfort.lua", packed!("fipple_comfort.lua")),
+    ("fipple_startup.lua", packed!("fipple_startup.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_clock.lua", packed!("fipple_clock.lua")),
