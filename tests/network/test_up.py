@@ -189,6 +189,15 @@ def test_a_phone_that_is_added_at_once_gets_the_switchs_address(router):
     pbx.power_off()
 
 
+def test_trunks_without_tls_need_no_certificate_authorities(router):
+    host = router.host("bare", 11)
+    host.environment |= {"SSL_CERT_FILE": os.devnull, "SSL_CERT_DIR": "/nonexistent"}
+    pbx = Managed(host)
+    pbx.install()
+    assert "external\tprofile" in pbx.api("sofia status")
+    pbx.power_off()
+
+
 def test_down_ends_everything(office):
     assert "Stopped" in office.pbx.fipple("down")
     assert not processes(office.pbx)

@@ -36,12 +36,26 @@ pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(
         folder.put(name, pem)?;
     }
     folder.put(&format!("conf/{}", trunk_tls::OWN_CERTIFICATE), pem)?;
-    // FreeSWITCH looks for its own chain among the authorities.
-    folder.put(&format!("conf/{}", trunk_tls::AUTHORITIES), &(trunk_tls::authorities() + pem))?;
+    folder.put(&format!("conf/{}", trunk_tls::AUTHORITIES), &authorities(pem)?)?;
     files(machine, plan)
         .iter()
         .try_for_each(|(name, text)| folder.put(&format!("conf/{name}"), text))?;
     repair_accounts(folder)
+}
+
+/// FreeSWITCH looks for its `own` chain among them.
+fn authorities(own: &str) -> Result<String, Error> {
+    let all = trunk_tls::authorities() + own;
+    if !all.is_empty() {
+        return Ok(all);
+    }
+    // An empty list would stop the trunks' profile, and with it the trunks that need no TLS.
+    Ok(self_signed()?.cert.pem())
+}
+
+pub(super) fn self_signed() -> Result<rcgen::CertifiedKey<rcgen::KeyPair>, Error> {
+    let made = rcgen::generate_simple_self_signed(["FreeSWITCH".to_owned()]);
+    made.map_err(std::io::Error::other).map_err(Error::io("make a certificate for the switch"))
 }
 
 /// Writes them as source, which any Lua can load.

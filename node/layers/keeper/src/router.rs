@@ -6,6 +6,8 @@ use fipple_base::Error;
 use fipple_cluster::net::Host;
 use fipple_services::managed::folder::Folder;
 
+use super::configuration::self_signed;
+
 /// What a power cut can cost. Linux alone would wait for half a minute.
 const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -37,7 +39,6 @@ pub(super) fn write_dtls_key(folder: &Folder) -> Result<(), Error> {
     if folder.bytes(DTLS_FILE)?.is_some() {
         return Ok(());
     }
-    let made = rcgen::generate_simple_self_signed(["FreeSWITCH".to_owned()]);
-    let made = made.map_err(std::io::Error::other).map_err(Error::io("make the switch's key"))?;
+    let made = self_signed()?;
     folder.put(DTLS_FILE, &(made.signing_key.serialize_pem() + &made.cert.pem()))
 }
