@@ -20,3 +20,7 @@ OVERWRITE_SECTIONS {
         *(.text .text.*)
     }
 }
+
+/* musl's dlsym is in assembler, and crashes when it is called at a fixed address. It only passes on
+   to this function, which finds nothing in a static program. rustix then makes the system call. */
+dlsym = __dlsym;
