@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use serde_json::Value;
+use serde::Deserialize;
 
 use super::processes::run;
 use crate::Error;
@@ -46,9 +46,17 @@ fn set_enabled(value: &str) -> Result<(), Error> {
     run("uci", &["commit", "fipple"]).map(drop)
 }
 
+/// What netifd says about an interface.
+#[derive(Deserialize)]
+struct InterfaceStatus {
+    /// The device with its addresses, while it is up.
+    l3_device: Option<String>,
+    device: Option<String>,
+}
+
 /// The network device of the interface `lan`, if the router has one.
 pub(super) fn lan_device() -> Option<String> {
     let status = run("ubus", &["call", "network.interface.lan", "status"]).ok()?;
-    let status: Value = serde_json::from_str(&status).ok()?;
-    status["l3_device"].as_str().or(status["device"].as_str()).map(str::to_owned)
+    let status: InterfaceStatus = serde_json::from_str(&status).ok()?;
+    status.l3_device.or(status.device)
 }

@@ -212,7 +212,7 @@ impl Folder {
         written.map_err(Error::file("write", &self.0.join(name).display()))
     }
 
-    /// Adds a stock file such as `digits/4.wav` to the supplied ones. The switch's user can read it.
+    /// Adds a stock file such as `digits/4.wav` to the supplied ones, for the switch to read.
     pub(super) fn put_prompt(&self, file: &str, audio: &[u8]) -> Result<(), Error> {
         let (kind, name) = file.split_once('/').unwrap_or(("", file));
         let directory =

@@ -41,8 +41,8 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
         let answer = if switch.place == *outage.place {
             Some(match switch.has_standby {
                 None if switch.is_on_router => Calls.limited(
-                    "Calls in progress on its switch end, even if only FreeSWITCH crashes. A router \
-                     has no pair, call recovery or SIP capture.",
+                    "Calls in progress on its switch end, even if only FreeSWITCH crashes. A \
+                     router has no pair, call recovery or SIP capture.",
                 ),
                 None => Calls.limited("Calls in progress on its switch end."),
                 Some(true) => Calls.ok(
