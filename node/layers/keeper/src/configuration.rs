@@ -28,6 +28,9 @@ const HOLD_TONE: &str = "tone_stream://%(200,3800,440);loops=-1";
 
 pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(), Error> {
     FOLDERS.iter().try_for_each(|name| folder.create(name).map(drop))?;
+    if machine.has_supplied_prompts(folder) {
+        folder.create_supplied_sounds()?;
+    }
     if IS_ROUTER {
         router::write_dtls_key(folder)?;
     }

@@ -212,6 +212,12 @@ impl Folder {
         written.map_err(Error::file("write", &self.0.join(name).display()))
     }
 
+    /// Creates the folder for supplied prompts. If FreeSWITCH did, the node could not write there.
+    pub fn create_supplied_sounds(&self) -> Result<(), Error> {
+        let created = self.create("")?.open_shared(SUPPLIED_SOUNDS);
+        created.map(drop).map_err(Error::file("create", &self.supplied_sounds().display()))
+    }
+
     /// Adds a stock file such as `digits/4.wav` to the supplied ones, for the switch to read.
     pub(super) fn put_prompt(&self, file: &str, audio: &[u8]) -> Result<(), Error> {
         let (kind, name) = file.split_once('/').unwrap_or(("", file));
