@@ -24,3 +24,4 @@ OVERWRITE_SECTIONS {
 /* musl's dlsym is in assembler, and crashes when it is called at a fixed address. It only passes on
    to this function, which finds nothing in a static program. rustix then makes the system call. */
 dlsym = __dlsym;
+__dlsym_time64 = __dlsym;
