@@ -93,6 +93,9 @@ def previous_for(file: Path) -> str:
 def test_files() -> Iterator[Unit]:
     for file in sorted(Path("tests").glob("*/test_*.py")):
         name = f"{file.parent.name}/{file.stem.removeprefix('test_')}"
+        # The unit `router` builds its package, and runs it.
+        if name == "network/openwrt":
+            continue
         text = file.read_text()
         load = Load.HEAVY if re.search(r"(?m)^pytestmark = .*\.heavy", text) else Load.WAITS
         yield Unit(name, load, f'{previous_for(file)}tests/run "$BINARY" {file}', file=file)
