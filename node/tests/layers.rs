@@ -113,7 +113,7 @@ const FEATURES: &[(&str, &[&str])] = &[
     ("failover", &["billing", "notices", "probes", "reachability", "redundancy"]),
     ("faxes", &[]),
     ("https", &[]),
-    ("managed", &["https", "reachability"]),
+    ("managed", &["https", "reachability", "speech"]),
     ("notices", &[]),
     ("probes", &[]),
     ("queues", &[]),
