@@ -230,7 +230,8 @@ impl Audit {
     ) -> Result<(), Broken> {
         let Some(answered) = call.answered else { return Ok(()) };
         let leg = self.legs.entry(call.uuid.to_string()).or_insert(Leg::new(number, price, now));
-        if let Some(hold) = self.disks[number].pot.holds.get(&*call.uuid) {
+        let hold = self.disks[number].pot.holds.get(&*call.uuid);
+        if let Some(hold) = hold {
             leg.paid_seconds = leg.paid_seconds.max(hold.seconds);
         }
         let until = call.ended.unwrap_or(switch.now());
@@ -243,10 +244,11 @@ impl Audit {
         if std::mem::take(&mut leg.is_down) {
             leg.recovered = Some(now);
         }
-        // A leg that comes back after its paid time has no timer until the switch finds it.
+        // A leg that comes back after its paid time has no timer until the switch finds it. That
+        // time ends early if a power cut loses the renewal, and the pot then settles the hold.
         let back_s = leg.recovered.map(|since| now.micros_since(since) / 1_000_000);
-        let is_excused =
-            back_s.is_some_and(|it| it < SWEEP_S && leg.seconds + 3 >= leg.paid_seconds + it);
+        let was_over = |back_s| hold.is_none() || leg.seconds + 3 >= leg.paid_seconds + back_s;
+        let is_excused = back_s.is_some_and(|it| it < SWEEP_S && was_over(it));
         let excuse = is_excused.then_some("recovered");
         check_unless(excuse, leg.seconds <= leg.paid_seconds, OUTLIVED, || {
             let (uuid, place) = (&call.uuid, Place::Switch(number));
