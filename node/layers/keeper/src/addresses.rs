@@ -360,7 +360,8 @@ mod tests {
             let chosen = router.choose(&Settings::default(), Anchor::default(), &[], &mut vec![]);
             (chosen.ipv4, chosen.trunks, chosen.ipv6, router.subnets().len())
         };
-        let (lan, loopback) = (ip("192.168.1.1"), ip("127.0.0.1"));
+        let lan = ip("192.168.1.1");
+        let loopback = ip("127.0.0.1");
         assert_eq!(choose("*203.0.113.7 *2001:db8::7 192.168.1.1"), (lan, lan, None, 1));
         let with_ipv6 = choose("*203.0.113.7 192.168.1.1 fd00::1 2001:db8:1::1");
         assert_eq!(with_ipv6.2, Some(ip("2001:db8:1::1")));
