@@ -175,7 +175,7 @@ fn run_of(world: &World, switch: usize) -> Option<&str> {
 /// Whether a caller was last sent to another switch's trunk.
 fn is_relayed(caller: &CallRecord) -> bool {
     let mut bridges = caller.executions.iter().filter(|it| it.application == "bridge");
-    bridges.next_back().is_some_and(|bridge| bridge.argument.contains("/fipple~"))
+    bridges.next_back().is_some_and(|bridge| bridge.argument.contains("sofia/fipple_ties/"))
 }
 
 impl std::fmt::Display for Call {
