@@ -312,9 +312,9 @@ impl Cluster {
         tasks.spawn(boxed(watchdog.clone().vital("connections", peers.clone().accept())));
         tasks.spawn(boxed(watchdog.clone().vital("relay", relay)));
         tasks.spawn(boxed(watchdog.clone().vital("membership", membership.run(probes, signals))));
-        tasks.spawn(boxed(
-            watchdog.clone().vital("registry", upkeep::run(peers.clone(), statements)),
-        ));
+        let remembered = seeds::recall(&host)?;
+        let upkeep = upkeep::run(peers.clone(), statements, remembered.clone());
+        tasks.spawn(boxed(watchdog.clone().vital("registry", upkeep)));
         if let Some(name) = config.advertise.filter(|_| advertised.is_none()) {
             tasks.spawn(boxed(advertised::wait_for(
                 name,
@@ -322,9 +322,7 @@ impl Cluster {
                 publication.clone(),
             )));
         }
-        let mut seeds = config.seeds;
-        seeds.extend(seeds::recall(&host)?);
-        for seed in seeds {
+        for seed in config.seeds.into_iter().chain(remembered) {
             tasks.spawn(boxed(seeds::dial_seed(seed, host.network.clone(), peers.clone())));
         }
         tracing::info!(node = %local, %address, "the node listens for other nodes");

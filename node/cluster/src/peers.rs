@@ -173,6 +173,15 @@ impl Peers {
         addresses.map(SocketAddr::to_string).collect()
     }
 
+    /// Whether nobody has told where some full member is: this node has started apart from it.
+    pub(super) fn lacks_an_address(&self) -> bool {
+        let registry = self.trust.registry().borrow().clone();
+        let table = self.lock();
+        registry.members().any(|(node, member)| {
+            member.role == Role::Full && node != self.local && !table.addresses.contains_key(&node)
+        })
+    }
+
     /// Forgets where a former member was.
     pub(super) fn forget_address(&self, node: NodeId) {
         let mut table = self.lock();

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::peers::Peers;
+use super::peers::{DIAL_BACKOFF_MAX, Peers};
 use crate::Error;
 use crate::membership::MEMBERS;
 use crate::net::{Host, Network};
@@ -36,6 +36,14 @@ pub(super) fn remember(host: &Host, addresses: &[String]) -> Result<(), Error> {
         .map_err(Error::file("write", &ADDRESSES_FILE))
 }
 
+/// Adds the `earlier` addresses that are not among the `current` ones.
+pub(super) fn with_earlier(mut current: Vec<String>, earlier: &[String]) -> Vec<String> {
+    let others: Vec<_> = earlier.iter().filter(|it| !current.contains(it)).cloned().collect();
+    current.extend(others);
+    current.truncate(MEMBERS);
+    current
+}
+
 /// The content of the file with these addresses.
 pub(super) fn lines(addresses: &[String]) -> Vec<u8> {
     addresses.iter().flat_map(|address| address.bytes().chain(*b"\n")).collect()
@@ -62,7 +70,22 @@ pub(super) async fn dial_seed(seed: String, network: Arc<dyn Network>, peers: Ar
             }
         }
         tokio::time::sleep(SEED_RETRY).await;
+        // Nothing else dials a member whose address is known only from the last run.
+        let pause = if peers.lacks_an_address() { DIAL_BACKOFF_MAX } else { SEED_INTERVAL };
         // From outside a NAT, the seed may be the only address at which any member answers.
-        let _elapsed = tokio::time::timeout(SEED_INTERVAL, peers.isolated()).await;
+        let _elapsed = tokio::time::timeout(pause, peers.isolated()).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn earlier_addresses_follow_the_current_ones_once() {
+        let [a, b, c] = ["a:1", "b:1", "c:1"].map(String::from);
+        let all = with_earlier(vec![c.clone(), a.clone()], &[a.clone(), b.clone()]);
+        assert_eq!(all, [c.clone(), a.clone(), b]);
+        assert_eq!(with_earlier(vec![c, a], &all), all);
     }
 }

@@ -28,14 +28,18 @@ pub const CERTIFICATE_CHECK_TICKS: u32 = 15;
 pub const ACCUSATION_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Takes what others state, compares with one peer after the other, and renews the certificate,
-/// until the node stops.
-pub(super) async fn run(peers: Arc<Peers>, mut statements: mpsc::Receiver<Stated>) {
+/// until the node stops. `remembered` is where members were in the last run.
+pub(super) async fn run(
+    peers: Arc<Peers>,
+    mut statements: mpsc::Receiver<Stated>,
+    mut remembered: Vec<String>,
+) {
     let mut rounds = interval(REGISTRY_COMPARISON_INTERVAL);
     rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut registry = peers.trust().registry();
     let mut asked: Option<NodeId> = None;
     let (mut until_check, mut has_changed) = (1, true);
-    let (mut remembered, mut file) = (Vec::new(), SavedFile::new(seeds::ADDRESSES_FILE));
+    let mut file = SavedFile::new(seeds::ADDRESSES_FILE);
     loop {
         tokio::select! {
             biased;
@@ -138,7 +142,11 @@ fn keep_fresh(peers: &Arc<Peers>) {
 
 /// Keeps where others are for the next start. It is written only when it changes: flash wears out.
 fn remember_members(peers: &Peers, remembered: &mut Vec<String>, file: &mut SavedFile) {
-    let (addresses, host) = (peers.other_addresses(), peers.endpoint().host());
+    let host = peers.endpoint().host();
+    let mut addresses = peers.other_addresses();
+    if peers.lacks_an_address() {
+        addresses = seeds::with_earlier(addresses, remembered);
+    }
     if addresses.is_empty() || addresses == *remembered {
         return file.retry(host);
     }

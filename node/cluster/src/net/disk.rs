@@ -168,10 +168,12 @@ impl DataDirectory {
     /// Writes out whatever any process has left in the cache of this directory's file system.
     ///
     /// # Errors
-    /// If the disk fails.
-    #[cfg(target_os = "linux")]
+    /// If the disk fails, or the system is not Linux.
     pub fn flush_file_system(&self) -> io::Result<()> {
-        Ok(rustix::fs::syncfs(File::open(&self.path)?)?)
+        #[cfg(target_os = "linux")]
+        return Ok(rustix::fs::syncfs(File::open(&self.path)?)?);
+        #[cfg(not(target_os = "linux"))]
+        Err(io::ErrorKind::Unsupported.into())
     }
 
     /// [`Disk::replace`] for a file that the directory's group may use too.
