@@ -8,7 +8,8 @@
 --
 -- Listing the channels would cost every call something each second. So whoever leaves a call idle
 -- inserts the key fipplewaiting/<uuid>, with the milliseconds that it has waited already. A call
--- that no node has taken yet is found by its fallback timer.
+-- that no node has taken yet is found by its fallback timer. The node that takes it deletes the
+-- timer, and inserts the key with `new`.
 
 -- With a tick before and after it, and the 100 ms that a broadcast takes to start, under 3 s.
 local WAIT_MS = 2200
@@ -66,13 +67,30 @@ local function follow(uuid, since)
   end
 end
 
+-- The tick at which a call arrived, if its timer was gone before it could be read.
+---@param uuid string
 ---@param now number
-local function read_keys(now)
+---@param last_read number the timer was not in the database at that tick
+---@return number
+local function arrival_of(uuid, now, last_read)
+  local entered_ms = tonumber(get(uuid, "profile_created_time"):match("^(%d+)%d%d%d$") or "") or 0
+  local age_ms = math.max(0, (Common.now_ms() or 0) - entered_ms)
+  -- It may have spent most of that time in somebody else's dialplan.
+  return now - math.min(age_ms, Common.ms_since(last_read, now) + DATABASE_LAG_MS)
+end
+
+---@param now number
+---@param last_read number the tick at which the timers were last read
+local function read_keys(now, last_read)
   local keys = ask("hash_dump", "db fipplewaiting")
   for uuid, waited_ms in keys:gmatch("D/fipplewaiting_([^/\n]+)/([^\n]*)") do
     -- Before the call is examined: a step that ends after that inserts the key again.
     Common.hash("delete", "fipplewaiting", uuid)
-    follow(uuid, now - (tonumber(waited_ms) or 0))
+    if waited_ms == "new" then
+      follow(uuid, arrival_of(uuid, now, last_read))
+    else
+      follow(uuid, now - (tonumber(waited_ms) or 0))
+    end
   end
 end
 
@@ -173,7 +191,7 @@ local timers_read = (Common.tick() or 0) - TIMERS_EVERY_MS
 Common.hash("insert", "fipplecomfort", "watcher", token)
 while Common.hash("select", "fipplecomfort", "watcher") == token do
   local now = Common.tick() or 0
-  read_keys(now)
+  read_keys(now, timers_read)
   -- By the clock, because a tick takes longer while many calls wait.
   if Common.ms_since(timers_read, now) >= TIMERS_EVERY_MS then
     Common.hash("insert", "fipplecomfort", "watched", string.format("%.0f", now))

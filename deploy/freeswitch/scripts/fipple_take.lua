@@ -27,7 +27,7 @@ local function take()
   api:execute("sched_del", "fipple-" .. uuid)
   api:execute("hash", "insert/fipplelease/" .. owner .. "/" .. now)
   -- Until its first step, fipple_comfort.lua looks after the call.
-  api:execute("hash", "insert/fipplewaiting/" .. uuid .. "/0")
+  api:execute("hash", "insert/fipplewaiting/" .. uuid .. "/new")
   -- The dialplan gives the calls of accounts a higher format.
   local format = variable("fipple_format") == "_undef_" and ";fipple_format=1" or ""
   return api:execute("uuid_setvar_multi", uuid .. " fipple_epoch=1;fipple_owner=" .. owner

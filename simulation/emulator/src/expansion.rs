@@ -118,6 +118,7 @@ impl Channel {
     fn time_of(&self, name: &str) -> Option<String> {
         let times = &self.profile.as_ref()?.times;
         let time = match name {
+            "profile_created_time" => times.profile_created,
             "answered_time" => times.answered,
             "progress_time" => times.progress,
             "progress_media_time" => times.progress_media,
