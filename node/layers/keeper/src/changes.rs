@@ -19,14 +19,15 @@ use tokio::time::{sleep, timeout};
 use super::addresses::Interfaces;
 use super::freeswitch::{Control, presents};
 use super::plan::Plan;
-use super::{Keeper, configuration};
+use super::{IS_ROUTER, Keeper, configuration};
 
 /// How long a SIP profile may take to start, or to load a certificate.
 const PROFILE_TIMEOUT: Duration = Duration::from_secs(10);
 const PROFILE_POLL: Duration = Duration::from_millis(100);
 
-/// How many rounds mod_sofia gets to start or restart a profile. It usually needs one to three.
-const GRACE_ROUNDS: u8 = 15;
+/// How many rounds mod_sofia gets to start or restart a profile. It usually needs one to three. A
+/// router takes many times as long to read the certificate authorities for its trunks.
+const GRACE_ROUNDS: u8 = if IS_ROUTER { 90 } else { 15 };
 
 /// The time within which a replaced gateway has unregistered.
 const UNREGISTER_TIME: Duration = Duration::from_secs(4);

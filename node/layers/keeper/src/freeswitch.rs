@@ -18,13 +18,13 @@ use fipple_services::managed::report::{Listener, Profile};
 use tokio::time::timeout;
 
 use super::installation::{self, Installation};
-use super::{databases, overrides};
+use super::{IS_ROUTER, databases, overrides};
 
 /// What FreeSWITCH prints before its own log is open, in the log folder.
 pub(super) const CONSOLE_LOG: &str = "console.log";
 
 /// Each has a flag of this name. Without it, FreeSWITCH would use the installation's folder.
-const FOLDERS: &str = "conf log run scripts temp storage cache certs recordings htdocs grammar";
+const FOLDERS: &str = "conf log run scripts storage cache certs recordings htdocs grammar";
 
 /// If the operator has set it, even to nothing, it stays as it is.
 const PRELOAD: &str = "LD_PRELOAD";
@@ -51,6 +51,10 @@ pub(super) fn command(
     let databases = databases::prepare(folder, machine);
     databases.create("")?;
     command.arg("-db").arg(databases.path());
+    // Probes record there every other minute, which would wear out a router's flash.
+    let temp_parent = if IS_ROUTER { &databases } else { folder };
+    temp_parent.create("temp")?;
+    command.arg("-temp").arg(temp_parent.path().join("temp"));
     for name in FOLDERS.split(' ') {
         folder.create(name)?;
         command.arg(format!("-{name}")).arg(folder.path().join(name));

@@ -20,12 +20,14 @@ pub(super) fn keep_flushing(host: &Host, folder: &Folder) -> Result<(), Error> {
     let directory = folder.create("")?;
     // On a thread of its own, because slow flash must not delay a directory lookup.
     host.store_thread.serve(Box::pin(async move {
+        let mut was_failing = false;
         loop {
             tokio::time::sleep(FLUSH_INTERVAL).await;
-            #[cfg(target_os = "linux")]
-            if let Err(error) = directory.flush_file_system() {
-                tracing::debug!(%error, "cannot flush the switch's files");
+            let flushed = directory.flush_file_system();
+            if !was_failing && let Err(error) = &flushed {
+                tracing::error!(%error, "cannot flush the switch's files: check the disk");
             }
+            was_failing = flushed.is_err();
         }
     }));
     Ok(())

@@ -5,6 +5,7 @@ use std::fmt::{self, Display};
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
+use fipple_base::error::OPENWRT_RELEASE;
 use fipple_base::message;
 use fipple_base::message::{Codes, Message};
 use fipple_rest::operator::SwitchProblem;
@@ -135,17 +136,27 @@ impl Problem {
     /// `flag` chooses another port. `is_fatal` if phones or trunks are left without any.
     pub fn port_busy(socket: SocketAddr, flag: &str, is_fatal: bool) -> Self {
         let (ip, port) = (socket.ip(), socket.port());
-        let problem = Self::new(
-            format!("port/{socket}"),
-            message!("Port {0} on {1} is in use by another process", port, ip),
-            "The switch cannot accept SIP there.",
+        let remedy = if Path::new(OPENWRT_RELEASE).exists() {
+            message!(
+                "Find the process with `netstat -lnptu` and stop it, or run `fipple up {0}`. If it \
+                 is FreeSWITCH's own service, run `service freeswitch disable` and `service \
+                 freeswitch stop`.",
+                flag
+            )
+        } else {
             message!(
                 "Find the process with `sudo ss -tulpn sport = :{0}` and stop it, or run `fipple \
                  up {1}`. If it is FreeSWITCH's own service, run `sudo systemctl disable --now \
                  freeswitch`.",
                 port,
                 flag
-            ),
+            )
+        };
+        let problem = Self::new(
+            format!("port/{socket}"),
+            message!("Port {0} on {1} is in use by another process", port, ip),
+            "The switch cannot accept SIP there.",
+            remedy,
         );
         Self { is_critical: is_fatal, ..problem }
     }
