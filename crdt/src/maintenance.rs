@@ -64,6 +64,25 @@ impl Store {
     /// [`Error::Storage`], [`Error::WritesRefused`], [`Error::DamagedStore`],
     /// [`Error::DamagedRecord`].
     pub fn forget(&self, database: &str, acknowledged: u64, now_ms: u64) -> Result<bool, Error> {
+        self.tidy_with(database, acknowledged, now_ms, Document::forget)
+    }
+
+    /// [`Store::forget`] for a store that others do not believe: it waits to be told what to
+    /// forget. If it went first, the digests would differ, and nobody could tell what it has heard.
+    ///
+    /// # Errors
+    /// As for [`Store::forget`].
+    pub fn tidy(&self, database: &str, acknowledged: u64, now_ms: u64) -> Result<bool, Error> {
+        self.tidy_with(database, acknowledged, now_ms, |_| Vec::new())
+    }
+
+    fn tidy_with(
+        &self,
+        database: &str,
+        acknowledged: u64,
+        now_ms: u64,
+        forget: fn(&mut Document) -> Vec<ChangeId>,
+    ) -> Result<bool, Error> {
         let DatabaseState { forgotten: begun, sequence, .. } =
             self.read(|tables| tables.database(database))?;
         let acknowledged = acknowledged.min(sequence);
@@ -82,7 +101,7 @@ impl Store {
             let mut has_forgotten = false;
             for entry in changed.iter().filter(|entry| entry.sequence <= reached) {
                 let mut loaded = transaction.load(database, &entry.document)?;
-                let gone = loaded.document.forget();
+                let gone = forget(&mut loaded.document);
                 has_forgotten |= !gone.is_empty();
                 transaction.keep_without(&mut loaded, gone, now_ms)?;
                 transaction.settle(&mut loaded)?;

@@ -62,6 +62,21 @@ fn a_site_that_comes_back_after_a_month_loses_no_edit_and_resurrects_nothing() {
 }
 
 #[test]
+fn a_store_that_is_not_believed_forgets_only_when_it_is_told() {
+    let (full, edge, member) = (store(), store(), Member::new(1));
+    member.write(&full, "gone", Edit::Create(fields(json!({"a": 1}))));
+    member.write(&full, "gone", Edit::Delete);
+    exchange(&full, &edge);
+    edge.tidy(DATABASE, acknowledged(&edge, &full), NOW_MS).unwrap();
+    let heard = acknowledged(&full, &edge);
+    assert!(heard > 0);
+    full.forget(DATABASE, heard, NOW_MS).unwrap();
+    assert_ne!(overview(&full), overview(&edge));
+    exchange(&full, &edge);
+    assert_eq!(overview(&full), overview(&edge));
+}
+
+#[test]
 fn what_every_member_has_heard_leaves_no_trace() {
     let (one, other, member) = (store(), store(), Member::new(1));
     let empty = rows(&one);

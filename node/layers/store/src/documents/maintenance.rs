@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use fipple_base::Error;
-use fipple_cluster::Cluster;
 use fipple_cluster::planted::Planted;
+use fipple_cluster::{Cluster, Role, Standing};
 use fipple_crdt::LongHistory;
 use fipple_protocol::NodeId;
 
@@ -128,7 +128,11 @@ impl Documents {
         let now_ms = self.expiry_ms();
         self.on_store_thread(move |store| {
             let everybody = inner.heard_by_all(&scope, &database);
-            store.forget(&database, everybody, now_ms)?;
+            if scope.registry().standing(inner.signer.id()) == Standing::Enrolled(Role::Full) {
+                store.forget(&database, everybody, now_ms)?;
+            } else {
+                store.tidy(&database, everybody, now_ms)?;
+            }
             if inner.host.bugs().has(Planted::ForgetsEarly) {
                 // Pretend that much time has passed, so that nothing is left to recognize an old
                 // copy by.
