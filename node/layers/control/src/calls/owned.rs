@@ -149,7 +149,8 @@ impl OwnedCalls {
     /// Takes over a call, or continues one that this node already owns.
     ///
     /// # Errors
-    /// If this node has too many calls, or has been appointed for this one under a higher epoch.
+    /// If this node has too many calls, has been appointed for this one under a higher epoch, or
+    /// owns a call with its UUID on another switch.
     pub(crate) fn appoint(
         self: &Arc<Self>,
         from: NodeId,
@@ -165,6 +166,11 @@ impl OwnedCalls {
             let room = calls.len() < most;
             let is_recovered = snapshot.saved_epoch.is_some();
             match calls.get_mut(call) {
+                // Both sides of a partition have placed it. Another node takes this one.
+                Some(owned) if owned.switch != snapshot.channel.switch => {
+                    let detail = format!("this node owns a call with its UUID on {}", owned.switch);
+                    return Err(Refusal::InvalidArgument { detail });
+                }
                 Some(owned) if owned.machine.epoch() > snapshot.channel.epoch && !is_recovered => {
                     return Err(Refusal::NotOwner { owner: Some(self.peers.local()) });
                 }
@@ -271,7 +277,9 @@ impl OwnedCalls {
 
     /// Handles an event.
     pub(crate) fn event(self: &Arc<Self>, event: &CallEvent) {
-        if self.bugs.ignores_event(event) {
+        let is_of_namesake =
+            self.calls().get(&event.call).is_some_and(|it| it.switch != event.switch);
+        if is_of_namesake || self.bugs.ignores_event(event) {
             return;
         }
         let now_ms = self.now_ms();

@@ -1,9 +1,11 @@
 use std::time::Duration;
 
-use fipple_cluster::SwitchLink;
 use fipple_cluster::net::Locked;
+use fipple_cluster::{Handler, SwitchLink};
 use fipple_protocol::gate::{GateKey, Holder, Tenure};
-use fipple_protocol::peer::ChannelCommand;
+use fipple_protocol::peer::{
+    CallEvent, CallEventKind, CallSnapshot, ChannelCommand, ChannelInfo, Refusal, Request, Response,
+};
 use tokio::time::{Instant, sleep};
 
 use super::world::{FENCES, World, applications, id};
@@ -338,4 +340,29 @@ async fn calls_of_a_switch_that_never_returns_are_forgotten() {
     assert_eq!(owned(), 2, "it may return");
     sleep(Duration::from_millis(OWNED_UNATTENDED_MS)).await;
     assert_eq!(owned(), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_owner_declines_another_switchs_call_with_the_same_uuid() {
+    let world = World::new(3).await;
+    let attached = world.attached().await;
+    let uuid = world.call("twenty").await;
+    let own = world.channel_when(&uuid, |info| info.done >= 2).await;
+    let owner = world.node(own.owner.unwrap());
+    let snapshot = CallSnapshot {
+        channel: ChannelInfo { switch: "other".to_owned(), ..own },
+        running: None,
+        fenced: true,
+        place: None,
+        origin: None,
+        saved_epoch: None,
+    };
+    let response = Handler::request(&owner, attached, Request::Appoint { snapshot }).await;
+    assert!(matches!(response, Response::Refused(Refusal::InvalidArgument { .. })), "{response:?}");
+    let kind = CallEventKind::HungUp { cause: "NORMAL_CLEARING".to_owned() };
+    let event =
+        CallEvent { switch: "other".into(), call: uuid.clone(), channel: uuid.clone(), kind };
+    Handler::event(&owner, attached, event);
+    assert!(owner.running().unwrap().owned.way_to(&uuid).is_some());
+    assert_eq!(applications(&world.record_at_end(&uuid).await).len(), 20);
 }
