@@ -414,6 +414,7 @@ mod tests {
             run: None,
             restarted_at_ms: None,
             health: None,
+            is_held_apart: None,
         }
     }
 

@@ -69,9 +69,16 @@ impl Members {
         self.attachments().filter(move |(_, fact)| fact.name == switch).map(|(member, _)| member)
     }
 
-    /// Whether a member reaches a switch. If none is attached, one is about to be.
+    /// Whether a member is attached to a switch, or is about to be. None will be while the other
+    /// side of a partition serves it.
     pub fn reach(&self, switch: &str) -> bool {
-        self.links().any(|(_, fact)| fact.name == switch && fact.link != SwitchLink::Unreachable)
+        let facts = || self.links().map(|(_, fact)| fact).filter(|fact| fact.name == switch);
+        let is_held_apart = facts().any(|fact| fact.is_held_apart == Some(true));
+        facts().any(|fact| match fact.link {
+            SwitchLink::Attached => true,
+            SwitchLink::Standby => !is_held_apart,
+            SwitchLink::Unreachable => false,
+        })
     }
 
     /// Whether this node may be given work or asked for anything.
@@ -251,6 +258,10 @@ pub struct SwitchFact {
     #[n(8)]
     #[cbor(decode_with = "known")]
     pub health: Option<LinkHealth>,
+    /// True while the gate's holder answers over the switch, but is down as far as this node can
+    /// tell. None otherwise.
+    #[n(9)]
+    pub is_held_apart: Option<bool>,
 }
 
 impl SwitchFact {

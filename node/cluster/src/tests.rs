@@ -526,6 +526,7 @@ async fn all_are_told_of_a_node_s_switches() {
         run: None,
         restarted_at_ms: None,
         health: None,
+        is_held_apart: None,
     };
     second.cluster.publish_switches(vec![fact.clone()]);
     let id = second.id();

@@ -105,6 +105,7 @@ mod tests {
             run: None,
             restarted_at_ms: None,
             health: None,
+            is_held_apart: None,
         };
         let member = |number, role, zone: &str, switches| Member {
             id: NodeId::from_bytes([number; 16]),

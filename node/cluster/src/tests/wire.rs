@@ -86,6 +86,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         run: Some(7),
         restarted_at_ms: Some(8),
         health: None,
+        is_held_apart: None,
     };
     let facts = Facts {
         name: "one".into(),

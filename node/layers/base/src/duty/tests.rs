@@ -144,6 +144,7 @@ fn lookups_go_to_the_healthy_member_nearest_to_the_switch() {
                 run: None,
                 restarted_at_ms: None,
                 health: None,
+                is_held_apart: None,
             });
         }
     };

@@ -46,6 +46,7 @@ impl Links {
             run: known.core_uuid.as_deref().map(SwitchFact::run_of),
             restarted_at_ms: known.restarted_at_ms,
             health: switch.link.health(),
+            is_held_apart: None,
         };
         let mut facts = self.facts.locked();
         if facts.insert(config.name.clone(), fact.clone()) != Some(fact) {
@@ -56,9 +57,19 @@ impl Links {
     /// Publishes the health of that link, if it has changed.
     pub(super) fn update_health(&self, switch: &Switch) {
         let health = switch.link.health();
+        self.update(switch, |fact| std::mem::replace(&mut fact.health, health) != health);
+    }
+
+    /// Publishes whether a node that is out of contact serves the switch, if that has changed.
+    pub(super) fn set_held_apart(&self, switch: &Switch, is_so: bool) {
+        let new = is_so.then_some(true);
+        self.update(switch, |fact| std::mem::replace(&mut fact.is_held_apart, new) != new);
+    }
+
+    /// `change` returns whether it has changed anything.
+    fn update(&self, switch: &Switch, change: impl FnOnce(&mut SwitchFact) -> bool) {
         let mut facts = self.facts.locked();
-        if let Some(fact) = facts.get_mut(&switch.config.name).filter(|it| it.health != health) {
-            fact.health = health;
+        if facts.get_mut(&switch.config.name).is_some_and(change) {
             self.peers.publish_switches(facts.values().cloned().collect());
         }
     }

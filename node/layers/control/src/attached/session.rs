@@ -206,6 +206,9 @@ impl<'a> Session<'a> {
         let switch = &self.supervisor.switch;
         let situation = view.situation(self.serving.is_some());
         self.supervisor.links.update_health(switch);
+        if view.has_attached_member() {
+            self.supervisor.links.set_held_apart(switch, false);
+        }
         self.gives_way = switch.link.gives_way(situation);
         if self.probe.is_none() && switch.link.needs_probe(situation) {
             self.probe = Some(Box::pin(link_health::probe(switch.clone(), situation)));
@@ -290,6 +293,8 @@ impl<'a> Session<'a> {
             }
             Effect::Believe(holder) => {
                 self.supervisor.switch.metrics.gate.refuted.inc();
+                let is_apart = !view.has_attached_member();
+                self.supervisor.links.set_held_apart(&self.supervisor.switch, is_apart);
                 let switch = &self.supervisor.switch.config.name;
                 tracing::info!(
                     switch, %holder,

@@ -46,6 +46,10 @@ pub(crate) fn has_successor(switch: &Switch) -> bool {
 }
 
 impl SwitchMembers<'_> {
+    pub(super) fn has_attached_member(&self) -> bool {
+        self.members.attached_to(&self.switch.config.name).next().is_some()
+    }
+
     /// The nodes that should contend for the gate, which can include this one.
     fn contenders(&self) -> Vec<NodeId> {
         let peers = &self.switch.peers;

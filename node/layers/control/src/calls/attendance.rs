@@ -174,6 +174,7 @@ mod tests {
             run: Some(run),
             restarted_at_ms: None,
             health: None,
+            is_held_apart: None,
         };
         let member = Member { switches: vec![fact], ..Member::example(id(1)) };
         Members { all: [(id(1), member)].into() }

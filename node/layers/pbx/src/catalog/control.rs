@@ -97,6 +97,7 @@ pub mod examples {
             run: None,
             restarted_at_ms: None,
             health: None,
+            is_held_apart: None,
         };
         let (name, switches) = (format!("n{number}"), links.iter().map(fact).collect());
         Member { name, state, call_format: 3, switches, ..Member::example(id(number)) }

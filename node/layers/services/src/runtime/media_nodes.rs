@@ -112,6 +112,7 @@ mod tests {
                 run: None,
                 restarted_at_ms: None,
                 health: None,
+                is_held_apart: None,
             };
             let stream_address = Some(SocketAddr::from(([192, 0, 2, 1], port.into())));
             let switches = vec![switch];

@@ -74,6 +74,7 @@ mod tests {
             run: None,
             restarted_at_ms: None,
             health: None,
+            is_held_apart: None,
         };
         let example = Member::example(NodeId::from_bytes([number; 16]));
         Member { role, zone: zone.into(), switches: vec![switch], ..example }

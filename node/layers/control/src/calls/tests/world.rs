@@ -268,6 +268,7 @@ impl World {
                 run: None,
                 restarted_at_ms: None,
                 health: None,
+                is_held_apart: None,
             }];
         });
     }
