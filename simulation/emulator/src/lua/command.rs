@@ -208,6 +208,10 @@ impl Switch {
             Question::GatewayEvent { after } => {
                 self.gateway_event(after).map_or(Answer::Nothing, Answer::Text)
             }
+            Question::Living => {
+                let legs: Vec<_> = self.living_channels().map(|uuid| &**uuid).collect();
+                Answer::Text(legs.join(" "))
+            }
             Question::Tracked => Answer::Text(self.tracked_calls().join(" ")),
             Question::Leg { uuid } => {
                 match self.channels.get(&*uuid).filter(|it| it.hangup.is_none()) {

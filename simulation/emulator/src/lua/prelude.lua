@@ -121,6 +121,10 @@ local freeswitch_ = {
           for leg in ask("tracked"):gmatch("%S+") do
             visit({ uuid = leg, metadata = "" })
           end
+        elseif sql == "select uuid from recovery union select uuid from channels" then
+          for leg in (ask("tracked") .. " " .. ask("living")):gmatch("%S+") do
+            visit({ uuid = leg })
+          end
         end
         local phone = sql:match("network_port from sip_registrations where sip_user ='(.*)'$")
         local contacts = phone and api:execute("sofia_contact", "*/" .. phone) or ""

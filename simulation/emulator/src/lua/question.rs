@@ -40,6 +40,8 @@ pub(crate) enum Question {
     GatewayEvent { after: Option<u64> },
     /// The UUIDs in the table `recovery`, separated by spaces.
     Tracked,
+    /// Those in the table `channels`, likewise.
+    Living,
     /// `io` and `os`: see [`Disk::serve`](crate::disk::Disk::serve).
     File { act: String, path: String, data: Vec<u8> },
 }
@@ -80,6 +82,7 @@ impl Question {
             "gateway" => Self::GatewayEvent { after: next().parse().ok() },
             "leg" => Self::Leg { uuid: next() },
             "tracked" => Self::Tracked,
+            "living" => Self::Living,
             "fire" => {
                 let (name, subclass, body) = (next(), next(), next());
                 let mut headers = Vec::new();
