@@ -96,6 +96,13 @@ impl OneController {
                     let key = (seen.switch, connection, call.to_owned());
                     self.written.entry(key).or_insert(written_at);
                 }
+                Deed::TakeOver => {
+                    let calls = self.born.keys().filter(|(switch, _)| *switch == seen.switch);
+                    for (switch, call) in calls {
+                        let key = (*switch, connection, call.clone());
+                        self.written.entry(key).or_insert(written_at);
+                    }
+                }
                 Deed::Change(call) if self.born.contains_key(&(seen.switch, call.to_owned())) => {
                     let was_taken = !self.gave_back.contains(&(seen.switch, node));
                     if holds || !was_taken || self.has_looked(seen.switch, call) {

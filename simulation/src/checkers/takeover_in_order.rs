@@ -112,7 +112,7 @@ impl Checker for TakeoverInOrder {
                     match deed {
                         Deed::Read(uuid) => self.read(&call(uuid), *connection),
                         Deed::Claim(uuid) => self.asked(call(uuid), *connection),
-                        Deed::List | Deed::Change(_) => {}
+                        Deed::List | Deed::TakeOver | Deed::Change(_) => {}
                     }
                 }
             }

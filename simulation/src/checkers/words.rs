@@ -9,6 +9,8 @@ pub(super) enum Deed<'a> {
     Read(&'a str),
     /// It raises the epoch of this call.
     Claim(&'a str),
+    /// It raises the epochs of all calls.
+    TakeOver,
     /// It changes this channel in whatever epoch its call is.
     Change(&'a str),
 }
@@ -41,6 +43,7 @@ pub(super) fn deeds(line: &str) -> Vec<Deed<'_>> {
         ("lua", ["fipple_fence.lua", "raise", _, calls @ ..]) => {
             calls.iter().map(|call| Deed::Claim(call)).collect()
         }
+        ("lua", ["fipple_fence.lua", "takeover", ..]) => vec![Deed::TakeOver],
         ("lua", ["fipple_fence.lua", "run", calls, ..]) => {
             let calls = calls.split(',').filter_map(|pair| pair.rsplit_once(':'));
             calls.filter(|(_, epoch)| *epoch == "-").map(|(call, _)| Deed::Change(call)).collect()
@@ -61,6 +64,7 @@ mod tests {
             ("api uuid_dump a json", vec![Deed::Read("a")]),
             ("api uuid_getvar a fipple_done", vec![Deed::Read("a")]),
             ("api uuid_exists a", vec![]),
+            ("bgapi lua fipple_fence.lua takeover g t Unique-ID", vec![Deed::TakeOver]),
             ("bgapi lua fipple_fence.lua raise g a b", vec![Deed::Claim("a"), Deed::Claim("b")]),
             ("api lua fipple_fence.lua take g n a:5", vec![Deed::Claim("a")]),
             ("api lua fipple_take.lua g n a:1", vec![Deed::Claim("a")]),
