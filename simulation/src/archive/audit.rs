@@ -9,7 +9,7 @@ use super::items::{Item, Items, Kind, Name, is_from_switch};
 use super::reading::{Listing, Reading, Row};
 use super::tenant::START;
 use super::timeline::Timeline;
-use super::{Broken, REPAIR, SETTLED};
+use super::{Broken, REPAIR, SETTLED, TICK};
 use crate::cases;
 use crate::copies::{Contents, Loss};
 use crate::engine::{Place, World};
@@ -40,7 +40,7 @@ impl Audit<'_> {
                 None => is_collected && item.since + REPAIR <= reading.began,
             };
             let is_claimed = name.0.is_in_log()
-                && item.acknowledged.is_some_and(|at| at <= reading.began)
+                && item.acknowledged.is_some_and(|at| self.can_know(reading, at))
                 && matches!(&reading.listings[&name.0], Ok(listing) if listing.claims_whole);
             if !is_due && !is_claimed {
                 continue;
@@ -64,6 +64,14 @@ impl Audit<'_> {
         }
         self.judge_sums(reading, items, is_settled)
             .map_err(|it| (WHOLE_SUMS, format!("{node} {it}")))
+    }
+
+    /// Whether a reading that claims to be whole must have what was acknowledged at this time. A
+    /// member that is cut off looks dead, so what it has stored since is missing unannounced: see
+    /// "Incomplete sums" in docs/operator/copies.md.
+    fn can_know(&self, reading: &Reading, acknowledged: Time) -> bool {
+        let period = (acknowledged, reading.began);
+        acknowledged <= reading.began && !self.timeline.held(TICK, period, |it| it.is_split)
     }
 
     /// Whether nothing was wrong for long enough to collect and copy everything.
@@ -115,7 +123,7 @@ impl Audit<'_> {
             };
         };
         let is_counted = |name: &Name, item: &Item| {
-            name.0 == Kind::Cdr && item.acknowledged.is_some_and(|at| at <= reading.began)
+            name.0 == Kind::Cdr && item.acknowledged.is_some_and(|at| self.can_know(reading, at))
         };
         let cdrs = items.0.iter().filter(|(name, item)| is_counted(name, item));
         let least: u64 = cdrs.map(|(_, item)| item.amount).sum();

@@ -21,6 +21,8 @@ pub(super) struct Second {
     pub(super) has_slow_disk: bool,
     /// Whether a disk has just flipped bits, which may have destroyed a copy.
     pub(super) has_damage: bool,
+    /// Whether the network is partitioned.
+    pub(super) is_split: bool,
     /// Whether all machines run and reach each other.
     pub(super) is_whole: bool,
 }
@@ -38,6 +40,9 @@ impl Second {
             full: (0..world.node_count()).filter(|node| world.disk(*node).is_full()).collect(),
             has_slow_disk: faults.iter().any(|fault| matches!(fault, Fault::SlowDisk { .. })),
             has_damage: flipped_at.is_some_and(|at| at + 2 * TICK > world.now()),
+            is_split: faults
+                .iter()
+                .any(|fault| matches!(fault, Fault::Partition { .. } | Fault::Split { .. })),
             is_whole: affected.is_empty(),
         }
     }
