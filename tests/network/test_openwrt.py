@@ -22,6 +22,7 @@ from rig.installed import FAKETIME, REPOSITORY, fake_clock
 from rig.waiting import wait_for
 
 PACKAGE = Path(os.environ.get("FIPPLE_OPENWRT_PACKAGE", "/nonexistent"))
+PREVIOUS_PACKAGE = Path(os.environ.get("FIPPLE_OPENWRT_PREVIOUS", "/nonexistent"))
 
 pytestmark = [
     pytest.mark.heavy,
@@ -31,6 +32,9 @@ pytestmark = [
 
 DAY_SECONDS = 86400
 RESIDENT_MAX_BYTES = 16_000_000
+
+# Most of it is the journal of ext4, which depends on how the flushes fall.
+WRITTEN_MAX_BYTES = 400_000
 
 # What headquarters' sound files say. Its tone is above those of all phones.
 PROMPT = SimpleNamespace(name="a stock prompt", tone=2900)
@@ -51,6 +55,8 @@ class Company:
         self.mobile = self.office.connect_carrier(internet)
         self.hal = self.office.phone(internet)
         self.give_sound_files()
+        # A probe is a call too, and the emulator has time for the audio of only one.
+        self.hq.fipple("probes remove probe-switches")
         self.router = OpenWrt(internet, 30)
         self.ada, self.ben = (self.office.person(self.router.host) for _ in range(2))
         boxes = self.office.rest("GET", "vmboxes")
@@ -79,8 +85,19 @@ class Company:
 
     def install(self, package):
         self.router.put(f"/tmp/{PACKAGE.name}", package)
-        lines = [line for host, line, _ in manual.sessions(manual.read("operator/routers.md"))]
-        return self.router.sh("\n".join(line for line in lines if line.startswith("opkg ")))
+        lines = [line for _, line, _ in manual.sessions(manual.read("operator/routers.md"))]
+        return self.router.sh("\n".join(line for line in lines if re.match("opkg |rm ", line)))
+
+    def put_in_service(self):
+        gateway = self.hq.json("carriers")[0]["gateway"]
+        self.hq.fipple(f"switch set {self.router.name} --emergency-gateway {gateway}")
+        self.wait_for_shop()
+
+    def has_prompt(self, file):
+        return self.router.sh(f"ls /etc/fipple/switch/{PACK}/{file}", check=False).startswith("/")
+
+    def wait_for_prompts(self):
+        wait_for("the last has arrived", lambda: self.has_prompt("voicemail/vm-you_have.wav"), 240)
 
     def wait_for_shop(self):
         wait_for("the node attaches", lambda: "UP" in self.router.api("status"), 180)
@@ -112,6 +129,12 @@ class Company:
         call(self.ada, self.mobile, "12125550188", seconds=5)
         call(self.ben, self.mobile, "911", seconds=5)
 
+    def leaves_voicemail(self):
+        before = len(self.messages())
+        leave_message(self.ada, "602")
+        wait_for("headquarters has it", lambda: len(self.messages()) > before, 60)
+        play_message(self.ben, self.ada)
+
 
 @pytest.fixture(scope="module")
 def it(internet):
@@ -128,8 +151,7 @@ def test_a_package_and_one_line_start_a_site(it):
     print(printed)
     assert "warning" not in printed and "critical" not in printed
     it.router.name = "shop"
-    it.hq.fipple(f"switch set shop --emergency-gateway {it.hq.json('carriers')[0]['gateway']}")
-    it.wait_for_shop()
+    it.put_in_service()
     assert "FreeSWITCH 1.10.12" in it.hq.fipple("switch show shop")
 
 
@@ -144,19 +166,23 @@ def test_nothing_runs_as_root_or_takes_sip_on_the_wan(it):
 
 
 def test_a_full_member_supplies_the_prompts(it):
-    def has(file):
-        return it.router.sh(f"ls /etc/fipple/switch/{PACK}/{file}", check=False).startswith("/")
-
-    wait_for("the last has arrived", lambda: has("voicemail/vm-you_have.wav"), 240)
-    assert has("digits/4.wav") and not has("directory/dir-at_extension.wav")
+    it.wait_for_prompts()
+    assert it.has_prompt("digits/4.wav") and not it.has_prompt("directory/dir-at_extension.wav")
     assert not it.router.json("switch show")["status"]["problems"]
 
 
 def test_phones_call_everywhere_and_leave_voicemail(it):
     it.calls_everywhere()
-    leave_message(it.ada, "602")
-    wait_for("headquarters has it", it.messages, 60)
-    play_message(it.ben, it.ada)
+    it.leaves_voicemail()
+
+
+def test_a_probe_records_in_memory(it):
+    it.hq.fipple(f"probes add {it.hq.name} --from shop")
+    wait_for("it records", lambda: it.router.sh("find /tmp/ -name 'fipple_probe_*.wav'"), 120)
+    assert not it.router.sh("find /etc/fipple -name 'fipple_probe_*'")
+    measured = re.compile(r"(?m)^(\S+) .* ms ")
+    path = wait_for("it is measured", lambda: measured.search(it.hq.fipple("probes")))
+    it.hq.fipple(f"probes remove {path[1]}")
 
 
 def test_headquarters_knows_what_a_router_lacks(it):
@@ -176,6 +202,8 @@ def test_uci_passes_on_every_setting(it):
                     uci commit fipple; service fipple reload""")
     wait_for("the node restarts", lambda: "FIPPLE_RECORD_DAYS=37" in environment(), 60)
     assert "FIPPLE_API_CORS=https://a.example,https://b.example" in environment()
+    it.router.sh("uci set fipple.node.record_days=38; uci commit fipple; service fipple reload")
+    wait_for("the last digit counts", lambda: "FIPPLE_RECORD_DAYS=38" in environment(), 60)
     it.wait_for_shop()
     node = it.router.pid("node")
     mistake = "uci set fipple.node.recrod_days=1; service fipple reload"
@@ -195,29 +223,39 @@ def test_a_prepaid_call_is_charged_from_a_large_balance(it):
     wait_for("it is booked", lambda: it.hq.json("credit show Office")["balance"] == "8999.00", 60)
 
 
-def test_flash_and_memory(it):
+def test_a_call_writes_little(it):
     count, before = 5, it.router.written_bytes()
     for _ in range(count):
         call(it.ada, it.ben, seconds=5)
     time.sleep(10)
-    print(f"bytes written for each call: {(it.router.written_bytes() - before) // count}")
+    written = (it.router.written_bytes() - before) // count
+    print(f"bytes written for each call: {written}")
+    assert written <= WRITTEN_MAX_BYTES
+
+
+def test_eight_calls_fit_in_memory(it):
     phones = [it.ada, it.ben, *(it.office.person(it.router.host) for _ in range(14))]
-    for phone in phones[2:]:
-        it.register(phone)
-    # Linux keeps what has only run at the start, for as long as it has room.
-    it.router.sh("echo 64M >/sys/fs/cgroup/memory.reclaim", check=False)
-    for caller, callee in zip(phones[::2], phones[1::2], strict=True):
-        caller.do("dial", callee.extension)
-        wait_for(f"{callee.name} answers", callee.is_talking, 60)
-    time.sleep(20)
-    memory = {name: it.router.memory(name) for name in ("node", "keeper", "freeswitch")}
-    print(f"resident bytes with eight calls: {memory}")
-    assert all(phone.is_talking() for phone in phones)
-    for phone in phones:
-        phone.do("hangup")
-    for phone in phones[2:]:
-        phone.stop()
-    assert memory["node"] + memory["keeper"] <= RESIDENT_MAX_BYTES
+    try:
+        it.hq.wait_until_applied()
+        for phone in phones[2:]:
+            it.register(phone)
+        # Linux keeps what has only run at the start, for as long as it has room.
+        it.router.sh("echo 64M >/sys/fs/cgroup/memory.reclaim", check=False)
+        # The emulator cannot set up a call while it carries the audio of several.
+        with it.router.host.without_rtp():
+            for caller, callee in zip(phones[::2], phones[1::2], strict=True):
+                caller.do("dial", callee.extension)
+                wait_for(f"{callee.name} answers", callee.is_talking, 60)
+        time.sleep(20)
+        memory = {name: it.router.memory(name) for name in ("node", "keeper", "freeswitch")}
+        print(f"resident bytes with eight calls: {memory}")
+        assert all(phone.is_talking() for phone in phones)
+        assert memory["node"] + memory["keeper"] <= RESIDENT_MAX_BYTES
+    finally:
+        for phone in phones:
+            phone.do("hangup")
+        for phone in phones[2:]:
+            phone.stop()
 
 
 def test_a_site_that_is_cut_off_loses_nothing_in_a_power_cut(it):
@@ -296,7 +334,7 @@ def test_an_upgrade_leaves_the_switch_running(it):
     assert "Upgrading fipple" in it.install(revised(PACKAGE.read_bytes()))
     it.wait_for_shop()
     assert [name for name, pid in before.items() if it.router.pid(name) == pid] == ["freeswitch"]
-    assert it.router.sh("uci get fipple.node.record_days") == "37"
+    assert it.router.sh("uci get fipple.node.record_days") == "38"
     it.calls_inside()
 
 
@@ -326,3 +364,28 @@ def test_the_node_waits_for_its_usb_disk(it):
     it.router.sh(mount)
     it.wait_for_shop()
     call(it.ada, it.ben, seconds=5)
+
+
+@pytest.mark.needs(str(PREVIOUS_PACKAGE))
+def test_a_router_of_the_previous_release_becomes_a_site(it):
+    it.router.fipple("leave --yes", check=False)
+    it.router.flash()
+    it.install(PREVIOUS_PACKAGE.read_bytes())
+    line = it.router.join_line(it.hq, "--role edge --zone kiosk --account Office")
+    seed, token = re.search(r"--seed (\S+) --token (\S+)", line).groups()
+    it.router.sh(f"""mkdir /etc/fipple; echo {token} >/etc/fipple/join.token
+                     uci set fipple.node.token_file=/etc/fipple/join.token
+                     uci add_list fipple.node.seeds={seed}
+                     uci set fipple.node.name=kiosk; uci set fipple.node.enabled=1
+                     uci commit fipple; service fipple start""")
+    wait_for("it joins", lambda: "kiosk" in it.hq.fipple("members"), 120)
+    kept = "cat /etc/config/fipple; md5sum /etc/fipple/node.key"
+    before = it.router.sh(kept)
+    assert "Upgrading fipple" in it.install(PACKAGE.read_bytes())
+    assert it.router.sh(kept) == before
+    it.router.fipple("up")
+    it.router.name = "kiosk"
+    it.put_in_service()
+    it.wait_for_prompts()
+    it.calls_everywhere()
+    it.leaves_voicemail()

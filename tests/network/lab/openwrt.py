@@ -42,6 +42,15 @@ class Site(Gateway):
     def heal(self):
         self.sh("ip link set eth0 master wan")
 
+    @contextlib.contextmanager
+    def without_rtp(self):
+        """Keeps the phones' audio from the router during the block."""
+        self.sh("""nft 'table bridge quiet { chain packets {
+                       type filter hook forward priority 0; oifname lan0 udp dport >= 16384 drop
+                   }; }'""")
+        yield
+        self.sh("nft delete table bridge quiet")
+
 
 class OpenWrt(Pbx):
     """It has the commands of a `Pbx`, as root."""
