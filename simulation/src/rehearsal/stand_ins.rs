@@ -25,8 +25,8 @@ const UNNEEDED: [&str; 5] = [AUDIT, TASK, "probe", "session", "webhook"];
 /// The modules that need something outside.
 const EXTERNAL: [&str; 3] = ["pivot", "stream", "receive_fax"];
 
-/// The modules that would change what later calls do, or that need a second call.
-const INTERFERING: [&str; 10] = [
+/// The modules that would change what later calls do, or that need further calls.
+const INTERFERING: [&str; 11] = [
     "acdc_agent",
     "acdc_queue",
     "call_forward",
@@ -34,6 +34,7 @@ const INTERFERING: [&str; 10] = [
     "group_pickup",
     "group_pickup_feature",
     "hotdesk",
+    "page_group",
     "park",
     "record_caller",
     "record_greeting",
@@ -167,6 +168,14 @@ mod tests {
         }
         assert!(is_needed(&saved(CLUSTER_DATABASE, "database.account.a", json!({}))));
         assert!(!is_needed(&saved("account.a", "crm", json!({ "pvt_type": "webhook" }))));
+    }
+
+    #[test]
+    fn a_page_is_not_run_because_the_emulated_switch_cannot_call_its_members() {
+        let fields = json!({ "pvt_type": CALLFLOW, "flow": { "module": "page_group" } });
+        let mut page = saved("account.a", "page", fields);
+        StandIns::default().apply(&mut page, true);
+        assert_eq!(page.fields["flow"]["module"], "echo");
     }
 
     #[test]
