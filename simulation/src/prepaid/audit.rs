@@ -57,6 +57,8 @@ struct Leg {
     seen: Time,
     /// When it came back after a crash, if it did.
     recovered: Option<Time>,
+    /// Its seconds at the crash, if its pot had settled it when it came back.
+    settled_seconds: Option<u64>,
     is_down: bool,
     /// Whether its pot has ever known that it was answered.
     is_noted: bool,
@@ -73,6 +75,7 @@ impl Leg {
             began: seen,
             seen,
             recovered: None,
+            settled_seconds: None,
             is_down: false,
             is_noted: false,
         }
@@ -215,7 +218,10 @@ impl Audit {
     fn cost(&self) -> u64 {
         let seconds = |leg: &Leg| match leg.is_down || leg.recovered.is_some() {
             true if leg.is_unnoted() => 0,
-            true => leg.seconds.min(leg.paid_seconds - leg.released_seconds),
+            true => {
+                let paid_seconds = leg.paid_seconds - leg.released_seconds;
+                leg.settled_seconds.unwrap_or(leg.seconds).min(paid_seconds)
+            }
             false => leg.seconds,
         };
         self.legs.values().map(|leg| leg.price.of_seconds(seconds(leg))).sum()
@@ -233,6 +239,9 @@ impl Audit {
         let hold = self.disks[number].pot.holds.get(&*call.uuid);
         if let Some(hold) = hold {
             leg.paid_seconds = leg.paid_seconds.max(hold.seconds);
+        }
+        if leg.is_down && call.ended.is_none() && hold.is_none() {
+            leg.settled_seconds.get_or_insert(leg.seconds);
         }
         let until = call.ended.unwrap_or(switch.now());
         leg.seconds = (until.micros_since(answered) / 1_000).div_ceil(1_000);
