@@ -408,9 +408,9 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
         world.set_clock_drift_ppm(clock.node - 1, clock.drift_ppm);
     }
     scenario.upgraded.iter().for_each(|node| world.upgrade_node(node - 1));
-    if !scenario.prepaid.is_off() {
-        // The thief of an edge removes its own checks.
-        scenario.edges.iter().for_each(|edge| world.plant_in_node(edge - 1, Planted::TrustsEdges));
+    if let Some(edge) = scenario.stolen_edge() {
+        // Its thief removes its own checks.
+        world.plant_in_node(edge, Planted::TrustsEdges);
     }
     if let Some(bug) = scenario.planted {
         planted::plant(&mut world, bug);

@@ -40,8 +40,8 @@ pub(super) struct Bank {
     settings: Prepaid,
     draw: Stream,
     full_members: Vec<usize>,
-    /// Edges that have not forged a payment yet.
-    thieves: Vec<usize>,
+    /// The stolen edge, until it has forged a payment.
+    thief: Option<usize>,
     /// Those that clients still reach at the end.
     survivors: Vec<usize>,
     last_payment: Time,
@@ -92,7 +92,7 @@ impl Bank {
             settings: scenario.prepaid,
             draw: Stream::new(seed, "payments"),
             full_members: full_members.to_vec(),
-            thieves: scenario.edges.iter().map(|number| number - 1).collect(),
+            thief: scenario.stolen_edge(),
             last_payment: Time(scenario.disturbed_s * 1_000_000),
             orders,
             paid: 0,
@@ -116,7 +116,7 @@ impl Bank {
         if now >= THEFT {
             let forged = json!({ "pvt_type": "payment", "amount": "1000.00" });
             let place = (shop::DATABASE, "payment-forged");
-            self.thieves.retain(|edge| !shop::create(world, *edge, place, &forged));
+            self.thief.take_if(|edge| shop::create(world, *edge, place, &forged));
         }
         for (number, order) in self.orders.iter_mut().enumerate() {
             if order.answer.is_some() || now < order.due {

@@ -424,6 +424,12 @@ impl Default for Workload {
 }
 
 impl Scenario {
+    /// The index of the edge that forges a payment. There is only one: two would accept each
+    /// other's forgeries, and could then never fetch a full member's documents again.
+    pub(crate) fn stolen_edge(&self) -> Option<usize> {
+        self.edges.first().filter(|_| !self.prepaid.is_off()).map(|number| number - 1)
+    }
+
     /// The nodes that a switch asks about phones, from 0: one, and another for when it does not
     /// answer. A managed switch asks its own node, and then its keeper.
     pub(crate) fn directory_nodes(&self, switch: usize) -> Vec<usize> {
