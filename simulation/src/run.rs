@@ -243,7 +243,7 @@ fn play(
         }
         world.step(&mut checks);
         customer.iter_mut().for_each(|customer| customer.follow_disks(&mut world));
-        note_panics(&world, &mut checks);
+        note_panics(&world, &played.faults, &mut checks);
         note_broken(rules.follow()?, &world, &mut checks);
         let is_reading = archivist.as_ref().is_some_and(Archivist::is_reading);
         if !ending.is_due(world.now()) || is_reading || checks.violation().is_some() {
@@ -314,7 +314,7 @@ fn play(
         for (node, listing) in ending::list_channels(&mut world, &mut checks, &groups, faults) {
             checks.listed(&world, &groups, node, &listing);
         }
-        note_panics(&world, &mut checks);
+        note_panics(&world, &played.faults, &mut checks);
     }
     checks.conclude();
     let mut report = report(seed, &world, &checks, &workload, played.begun)?;
@@ -503,8 +503,12 @@ fn event_of(fault: &Fault, begins: bool) -> Event {
 }
 
 /// A panic of a node's task ends that task and nothing else, and would be seen by nobody.
-fn note_panics(world: &World, checks: &mut Checks) {
-    if let Some(panic) = panics::take() {
+fn note_panics(world: &World, faults: &Faults, checks: &mut Checks) {
+    let Some(panic) = panics::take() else { return };
+    // That is how redb reports some damage. The stores catch it, and replace the file.
+    if faults.flipped_at.is_some() && panic.contains("/redb-") {
+        cases::excused(NO_PANICS, "flipped bits");
+    } else {
         checks.violated(NO_PANICS, world.now(), panic);
     }
 }

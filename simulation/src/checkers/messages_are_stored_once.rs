@@ -71,6 +71,15 @@ impl MessagesAreStoredOnce {
     }
 }
 
+/// Whether a node of another group has a message with its audio. This one may have heard of the
+/// message just before they were separated.
+fn is_whole_beyond(node: Place, name: &str, rest: &Rest<'_>) -> bool {
+    let Some(group) = rest.groups.with(node) else { return false };
+    let others = rest.office.iter().filter(|(other, _)| !group.nodes.contains(other));
+    let mut entries = others.flat_map(|(_, documents)| documents.iter().flatten());
+    entries.any(|entry| entry.document == name && entry.fields().contains_key("sound"))
+}
+
 /// The names of the messages that were left in a call: the switch's files have them too.
 fn messages(call: &CallRecord) -> impl Iterator<Item = String> {
     let recorded = call.executions.iter().filter(|one| {
@@ -123,13 +132,17 @@ impl Checker for MessagesAreStoredOnce {
             });
             // Nothing excuses a duplicate.
             let missing = wrong.as_ref().filter(|(_, stored)| stored.len() < 2);
-            let excuse = missing.and_then(|_| self.excuse(message, rest));
+            let is_elsewhere = missing.is_some_and(|(node, _)| is_whole_beyond(*node, name, rest));
+            let excuse = match is_elsewhere {
+                true => Some(CUT_OFF),
+                false => missing.and_then(|_| self.excuse(message, rest)),
+            };
             cases::count(self.invariant(), excuse);
             if excuse != Some(cases::NOT_DUE) && self.reported.insert(name.clone()) {
                 experience::count_message(experience::Message {
                     switch: Some(*switch),
                     left: message.ended,
-                    is_lost: missing.is_some(),
+                    is_lost: missing.is_some() && !is_elsewhere,
                 });
             }
             if let (Some((node, stored)), None) = (wrong, excuse) {
