@@ -474,7 +474,7 @@ impl Attachment {
         request: Option<&str>,
         originate: &OriginateCommand,
     ) -> Result<String, Refusal> {
-        let line = originate_line(request, originate)?;
+        let line = originate_line(request, originate, self.has_feature(Feature::COMFORT))?;
         let reply = self.connection.background(&line, originate_deadline(originate)).await?;
         originated(&reply)
     }

@@ -25,13 +25,15 @@ const LOOPBACK_VARIABLES: &str = "media_mix_inbound_outbound_codecs=true,\
 pub const ORIGINATE_TIMEOUT_SECONDS: u32 = 60;
 
 /// The API command that starts a call. The call parks once it is answered, and is then claimed like
-/// any other. `request` is the uuid derived from the client's key, if there is one.
+/// any other. `request` is the uuid derived from the client's key, if there is one. `has_comfort`
+/// says whether the switch's scripts play the comfort tone.
 ///
 /// # Errors
 /// If something in it would be read as the syntax of the command.
 pub(super) fn originate_line(
     request: Option<&str>,
     originate: &OriginateCommand,
+    has_comfort: bool,
 ) -> Result<Inert, Refusal> {
     let flow = originate.flow.as_deref().unwrap_or(Flow::PARK);
     name("flow", flow)?;
@@ -58,6 +60,11 @@ pub(super) fn originate_line(
         true => assignment("origination_uuid", &uuid),
         false => assignment(REQUEST_VARIABLE, &uuid),
     }));
+    // It passes no dialplan, so nothing else shows it to fipple_comfort.lua before a node takes it.
+    let awaits_step = has_comfort && originate.dials.is_none() && flow != Flow::PARK;
+    if let Some(uuid) = request.filter(|_| awaits_step && rings_one_phone(&endpoint)) {
+        variables.push(inert!("api_on_answer_fipple_wait='hash insert/fipplewaiting/{}/0'", uuid));
+    }
     if let Some(name) = &originate.caller_id_name {
         variables.push(inert!("origination_caller_id_name='{}'", Inert::name(name)));
     }
@@ -170,7 +177,7 @@ mod tests {
     fn the_line_claims_the_call_and_waits_for_an_answer() {
         let mut originate = command("user/1001");
         originate.caller_id_name = Some("Žofie Test".to_owned());
-        let line = originate_line(None, &originate).unwrap();
+        let line = originate_line(None, &originate, false).unwrap();
         assert_eq!(
             line,
             "originate {fipple_epoch=0,fipple_done=0,fipple_flow=park,fipple_left=park,continue_on_fail=true,\
@@ -180,12 +187,23 @@ mod tests {
     }
 
     #[test]
+    fn a_call_with_a_flow_gets_the_comfort_tone_even_if_no_node_takes_it() {
+        let is_watched = |flow: &str, has_comfort| {
+            let originate = OriginateCommand { flow: Some(flow.into()), ..command("sofia/a/1@b") };
+            let line = originate_line(Some("u"), &originate, has_comfort).unwrap();
+            line.to_string().contains("='hash insert/fipplewaiting/u/0'")
+        };
+        assert!(is_watched("welcome", true));
+        assert!(!is_watched("welcome", false) && !is_watched(Flow::PARK, true));
+    }
+
+    #[test]
     fn a_phone_of_an_account_dials_a_number_when_it_is_answered() {
         let [account, device, number] = ["a", "d", "+14155550100"].map(str::to_owned);
         let dials = PhoneDials { account, device, number, variables: Vec::new() };
         let originate = OriginateCommand { dials: Some(dials.clone()), ..command("user/1@r") };
         assert_eq!(
-            originate_line(None, &originate).unwrap(),
+            originate_line(None, &originate, false).unwrap(),
             "originate {fipple_account=a,fipple_device=d,force_transfer_context=fipple_phones,\
              originate_timeout=60,ignore_early_media=true,outbound_redirect_fatal=true}user/1@r \
              +14155550100 XML fipple_phones"
@@ -194,11 +212,11 @@ mod tests {
             dials: Some(dials.clone()),
             ..command("loopback/102/fipple_phones")
         };
-        let line = originate_line(None, &click).unwrap();
+        let line = originate_line(None, &click, false).unwrap();
         assert!(line.contains(r"loopback_export='fipple_account\,fipple_device\,"), "{line}");
         let dials = PhoneDials { number: "1 &system(x)".to_owned(), ..dials };
         let originate = OriginateCommand { dials: Some(dials), ..originate };
-        assert!(originate_line(None, &originate).is_err());
+        assert!(originate_line(None, &originate, false).is_err());
     }
 
     #[test]
@@ -207,13 +225,13 @@ mod tests {
         let variables = vec![("account_x".to_owned(), "a:_:b,c".to_owned())];
         let dials = Some(PhoneDials { account, device, number, variables });
         let originate = OriginateCommand { dials, ..command("user/1@r") };
-        let line = originate_line(None, &originate).unwrap();
+        let line = originate_line(None, &originate, false).unwrap();
         let expected = ",account_x=a:%5F:b%2Cc,\
                         execute_on_originate_account_x='lua fipple_legs.lua set account_x \
                         613a5f3a622c63',";
         assert!(line.contains(expected), "{line}");
         let endpoint = "user/1@r,sofia/external/1@b".to_owned();
-        assert!(originate_line(None, &OriginateCommand { endpoint, ..originate }).is_err());
+        assert!(originate_line(None, &OriginateCommand { endpoint, ..originate }, false).is_err());
     }
 
     #[test]
@@ -227,7 +245,7 @@ mod tests {
         ] {
             let mut originate = command("user/1");
             originate.caller_id_name = Some(name.to_owned());
-            let line = originate_line(None, &originate).unwrap();
+            let line = originate_line(None, &originate, false).unwrap();
             assert!(line.contains(&format!("caller_id_name={written}}}")), "{line}");
         }
     }
@@ -243,7 +261,7 @@ mod tests {
             ("sofia/gateway/a/1|sofia/gateway/b/1", "fipple_request=u-1"),
             ("sofia/gateway/a/1:_:sofia/gateway/b/1", "fipple_request=u-1"),
         ] {
-            let line = originate_line(Some("u-1"), &command(endpoint)).unwrap();
+            let line = originate_line(Some("u-1"), &command(endpoint), false).unwrap();
             assert!(line.contains(&format!(",{variable}}}")), "{line}");
         }
     }
@@ -253,11 +271,11 @@ mod tests {
         for endpoint in
             ["", "1001", "user/1 &hangup()", "{a=b}user/1", "user/1\n\napi x", "user/1'"]
         {
-            assert!(originate_line(None, &command(endpoint)).is_err(), "{endpoint}");
+            assert!(originate_line(None, &command(endpoint), false).is_err(), "{endpoint}");
         }
         let mut originate = command("user/1");
         originate.flow = Some("a,b".to_owned());
-        assert!(originate_line(None, &originate).is_err());
+        assert!(originate_line(None, &originate, false).is_err());
     }
 
     #[test]

@@ -12,6 +12,7 @@ impl Feature {
     pub const ALERT: Self = Self("alert");
     pub const BREAKOUT: Self = Self("breakout");
     pub const CALLFLOW: Self = Self("callflow");
+    pub const COMFORT: Self = Self("comfort");
     pub const COPIES: Self = Self("copies");
     pub const CREDIT: Self = Self("credit");
     pub const DIGITS: Self = Self("digits");
