@@ -91,6 +91,7 @@ mod tests {
             full: full.iter().copied().collect(),
             has_slow_disk: false,
             has_damage: false,
+            is_split: false,
             is_whole: true,
         };
         let timeline = Timeline((0..1_000).map(second).collect());
