@@ -63,7 +63,9 @@ fn a_site_that_comes_back_after_a_month_loses_no_edit_and_resurrects_nothing() {
 
 #[test]
 fn a_store_that_is_not_believed_forgets_only_when_it_is_told() {
-    let (full, edge, member) = (store(), store(), Member::new(1));
+    let full = store();
+    let edge = store();
+    let member = Member::new(1);
     member.write(&full, "gone", Edit::Create(fields(json!({"a": 1}))));
     member.write(&full, "gone", Edit::Delete);
     exchange(&full, &edge);
