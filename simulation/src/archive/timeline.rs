@@ -21,7 +21,7 @@ pub(super) struct Second {
     pub(super) has_slow_disk: bool,
     /// Whether a disk has just flipped bits, which may have destroyed a copy.
     pub(super) has_damage: bool,
-    /// Whether the network is partitioned.
+    /// Whether a partition has cut off some node.
     pub(super) is_split: bool,
     /// Whether all machines run and reach each other.
     pub(super) is_whole: bool,
@@ -40,9 +40,7 @@ impl Second {
             full: (0..world.node_count()).filter(|node| world.disk(*node).is_full()).collect(),
             has_slow_disk: faults.iter().any(|fault| matches!(fault, Fault::SlowDisk { .. })),
             has_damage: flipped_at.is_some_and(|at| at + 2 * TICK > world.now()),
-            is_split: faults
-                .iter()
-                .any(|fault| matches!(fault, Fault::Partition { .. } | Fault::Split { .. })),
+            is_split: faults.iter().any(cuts_off_a_node),
             is_whole: affected.is_empty(),
         }
     }
@@ -51,6 +49,11 @@ impl Second {
     pub(super) fn targets(&self, node: usize) -> usize {
         self.connected.difference(&self.full).filter(|other| **other != node).count()
     }
+}
+
+fn cuts_off_a_node(fault: &Fault) -> bool {
+    matches!(fault, Fault::Partition { .. } | Fault::Split { .. })
+        && fault.places().iter().any(|place| matches!(place, Place::Node(_)))
 }
 
 #[derive(Default)]
