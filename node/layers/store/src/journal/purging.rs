@@ -114,10 +114,10 @@ impl Log {
             if own.day >= day || series == Series::Queue || !self.is_held_elsewhere(&own).await? {
                 continue;
             }
-            // A late line may have come meanwhile.
-            let remove = move |days: &mut Days| match days.open(own.day)?.len()? == bytes {
-                true => days.remove(own.day),
-                false => Ok(()),
+            let remove = move |days: &mut Days| {
+                // The file is locked while it is open, so this has to be a statement of its own.
+                let has_late_lines = days.open(own.day)?.len()? != bytes;
+                if has_late_lines { Ok(()) } else { days.remove(own.day) }
             };
             self.on_disk(series, remove).await?;
         }

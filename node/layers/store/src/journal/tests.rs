@@ -209,3 +209,23 @@ async fn a_search_that_spares_edges_finds_the_copies_of_their_entries() {
     edge.look_after().await;
     assert_eq!(found(true).await, ["alone"]);
 }
+
+#[tokio::test]
+async fn an_edge_drops_a_past_day_once_a_full_member_has_it() {
+    let directories = ["edge", "full"].map(TestDirectory::new);
+    let wires = Arc::new(Wires::default());
+    wires.make_edge(1);
+    let edge = wires.join(host_at(&directories[0], NOW_MS), 1, no_words);
+    edge.append(&[entry(Kind::Change, "alone")]).await.unwrap();
+    let day = edge.own_days().await.unwrap()[0].day;
+    let days_left = async |before| {
+        edge.drop_copied_days(before).await.unwrap();
+        edge.own_days().await.unwrap().len()
+    };
+    assert_eq!(days_left(day + 1).await, 1, "nobody else has it");
+    let full = wires.join(host_at(&directories[1], NOW_MS), 2, no_words);
+    edge.look_after().await;
+    assert_eq!(days_left(day).await, 1, "the day has not ended");
+    assert_eq!(days_left(day + 1).await, 0);
+    assert_eq!(full.own_count(changes()).await, 1);
+}
