@@ -111,7 +111,7 @@ pub async fn change(
     let stored = chosen(documents, place).await?;
     let mut merged = stored.clone().unwrap_or_default();
     merged.extend(changes.clone());
-    let mut settings = json!(Settings::default().with(&merged)?);
+    let mut settings = Settings::default().with(&merged)?.fields();
     let mut fields = changes;
     for (name, value) in &mut fields {
         *value = if is_reset(value) { Value::Null } else { settings[name].take() };

@@ -178,10 +178,22 @@ impl Settings {
         }
     }
 
+    /// All settings, as [`Self::with`] reads them back. A null would restore the default there.
+    pub(super) fn fields(&self) -> Map<String, Value> {
+        let defaults = json!(Self::default());
+        let mut fields = json!(self).as_object().cloned().unwrap_or_default();
+        for (name, value) in &mut fields {
+            if value.is_null() && !defaults[name].is_null() {
+                *value = as_text(value).into();
+            }
+        }
+        fields
+    }
+
     /// The settings that differ from their defaults.
     pub fn customized(&self) -> Map<String, Value> {
         let defaults = json!(Self::default());
-        let mut fields = json!(self).as_object().cloned().unwrap_or_default();
+        let mut fields = self.fields();
         fields.retain(|name, value| *value != defaults[name]);
         fields
     }
@@ -299,6 +311,16 @@ mod tests {
         assert_eq!(shown["public_address"], "pbx.example.com");
         assert_eq!(with(&Settings::default(), shown.clone()), Ok(customized()));
         assert_eq!(serde_json::from_value::<Settings>(shown).unwrap(), customized());
+    }
+
+    #[test]
+    fn a_setting_that_is_turned_off_stays_off_when_it_is_stored() {
+        let changes = FIELDS.iter().map(|field| json!({ field.name: "none" }));
+        let accepted: Vec<_> = changes.flat_map(|change| with(&customized(), change)).collect();
+        assert!(accepted.iter().any(|settings| settings.trunk_tls_port.is_none()));
+        for settings in accepted {
+            assert_eq!(Settings::salvage(settings.customized()), settings);
+        }
     }
 
     #[test]
