@@ -9,6 +9,7 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -278,9 +279,9 @@ def test_a_site_that_is_cut_off_loses_nothing_in_a_power_cut(it):
 
 
 def test_a_router_with_yesterdays_time_uses_the_clusters(it):
-    today = datetime.fromtimestamp(time.time() + DAY_SECONDS, UTC)
+    zone = ZoneInfo(it.office.rest("GET", "")["timezone"])
+    today = datetime.fromtimestamp(time.time() + DAY_SECONDS, zone)
     hours = {"name": "Today", "cycle": "weekly", "wdays": [f"{today:%A}".lower()]}
-    it.office.rest("PATCH", "", {"timezone": "UTC"})
     rule = it.office.rest("PUT", "temporal_rules", hours)["id"]
     rings = {"module": "device", "data": {"id": device_of(it, it.ben)}}
     it.route("603", {"module": "temporal_route", "children": {rule: rings}})
@@ -302,8 +303,10 @@ def device_of(it, phone):
 
 
 def test_yesterdays_cdrs_leave_the_router(it):
-    count, yesterday = len(it.cdrs()), f"{datetime.now(UTC):%Y-%m-%d}"
-    wait_for("they are gone", lambda: yesterday not in it.router.sh("ls /etc/fipple"), 180)
+    count = len(it.cdrs())
+    # An emptied file keeps its name until another day needs it.
+    files = f"find /etc/fipple -name '*-{datetime.now(UTC):%Y-%m-%d}.*' -size +0"
+    wait_for("they are gone", lambda: not it.router.sh(files), 180)
     assert len(it.cdrs()) >= count
 
 
