@@ -240,8 +240,7 @@ def test_eight_calls_fit_in_memory(it):
         it.hq.wait_until_applied()
         for phone in phones[2:]:
             it.register(phone)
-        # Linux keeps what has only run at the start, for as long as it has room.
-        it.router.sh("echo 64M >/sys/fs/cgroup/memory.reclaim", check=False)
+        it.router.drop_unused_pages()
         # The emulator cannot set up a call while it carries the audio of several.
         with it.router.host.without_rtp():
             for caller, callee in zip(phones[::2], phones[1::2], strict=True):
@@ -346,7 +345,7 @@ def test_a_sysupgrade_keeps_the_site(it):
     kept = it.router.get("/tmp/kept.tar.gz")
     print(f"a sysupgrade packs {len(kept)} bytes")
     with tarfile.open(fileobj=io.BytesIO(kept)) as archive:
-        assert not [name for name in archive.getnames() if ".lua" in name]
+        assert not [name for name in archive.getnames() if name.endswith((".lua", ".cdr.xml"))]
     it.router.flash()
     it.router.put("/tmp/kept.tar.gz", kept)
     it.router.sh("sysupgrade -r /tmp/kept.tar.gz")

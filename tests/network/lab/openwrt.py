@@ -136,6 +136,12 @@ class OpenWrt(Pbx):
         summary = self.sh(f"cat /proc/{self.pid(process)}/smaps_rollup")
         return int(re.search(r"(?m)^Pss: +(\d+)", summary)[1]) * 1024
 
+    def drop_unused_pages(self):
+        """Linux keeps what has only run at the start, for as long as it has room."""
+        # Unlike a disk, a router's flash is not read ahead.
+        self.sh("echo 0 >/sys/block/vda/queue/read_ahead_kb")
+        self.sh("echo 64M >/sys/fs/cgroup/memory.reclaim", check=False)
+
     def written_bytes(self):
         return int(self.sh("sync; cat /sys/block/vda/stat").split()[6]) * 512
 
