@@ -14,7 +14,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from network.lab import manual, notices
-from network.lab.calls import call, dialing, leave_message, play_message
+from network.lab.calls import call, connected, dialing, leave_message, play_message
 from network.lab.office import Office
 from network.lab.openwrt import MACHINE, OpenWrt
 from network.lab.pbx import Managed
@@ -36,6 +36,9 @@ RESIDENT_MAX_BYTES = 16_000_000
 
 # Most of it is the journal of ext4, which depends on how the flushes fall.
 WRITTEN_MAX_BYTES = 400_000
+
+# Ten calls would lose 6 MB without deploy/openwrt/regex_leak.c. The heap varies by less than this.
+GROWTH_MAX_BYTES = 2_000_000
 
 # What headquarters' sound files say. Its tone is above those of all phones.
 PROMPT = SimpleNamespace(name="a stock prompt", tone=2900)
@@ -232,6 +235,17 @@ def test_a_call_writes_little(it):
     written = (it.router.written_bytes() - before) // count
     print(f"bytes written for each call: {written}")
     assert written <= WRITTEN_MAX_BYTES
+
+
+def test_the_switch_does_not_grow_with_each_call(it):
+    before = it.router.memory("freeswitch", "Pss_Anon")
+    for _ in range(10):
+        with connected(it.ada, it.ben.extension, it.ben):
+            pass
+    time.sleep(5)
+    growth = it.router.memory("freeswitch", "Pss_Anon") - before
+    print(f"FreeSWITCH grows by {growth} bytes in ten calls, from {before}")
+    assert growth <= GROWTH_MAX_BYTES
 
 
 def test_eight_calls_fit_in_memory(it):

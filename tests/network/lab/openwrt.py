@@ -131,10 +131,10 @@ class OpenWrt(Pbx):
         instance = f"@.fipple.instances.{process}.pid"
         return self.sh(f"ubus call service list | jsonfilter -qe {instance}", check=False)
 
-    def memory(self, process):
+    def memory(self, process, field="Pss"):
         """Its resident bytes. A page that processes share is divided among them."""
         summary = self.sh(f"cat /proc/{self.pid(process)}/smaps_rollup")
-        return int(re.search(r"(?m)^Pss: +(\d+)", summary)[1]) * 1024
+        return int(re.search(rf"(?m)^{field}: +(\d+)", summary)[1]) * 1024
 
     def drop_unused_pages(self):
         """Linux keeps what has only run at the start, for as long as it has room."""
