@@ -1,7 +1,6 @@
 """A whole site on a router with 128 MB, from the package and by docs/operator/routers.md."""
 
 import io
-import json
 import os
 import re
 import tarfile
@@ -118,6 +117,9 @@ class Company:
         """Those of the shop, as far as headquarters has them."""
         found = self.hq.rest("GET", "records?limit=1000")
         return [cdr for cdr in found if cdr["switch"] == self.router.name]
+
+    def cdrs_to(self, number):
+        return [cdr for cdr in self.cdrs() if cdr["destination_number"] == number]
 
     def calls_inside(self):
         call(self.ada, self.ben, seconds=5)
@@ -304,7 +306,7 @@ def test_a_router_with_yesterdays_time_uses_the_clusters(it):
     wait_for("both calls before the power cut arrive", lambda: len(it.cdrs()) >= it.before.cdrs + 4)
     it.hq.wait_until_applied()
     call(it.ada, it.ben, "603", seconds=5)
-    cdr = wait_for("it has a CDR", lambda: [one for one in it.cdrs() if "603" in json.dumps(one)])
+    cdr = wait_for("it has a CDR", lambda: it.cdrs_to("603"))
     assert abs(cdr[0]["ended_at_ms"] / 1000 - today.timestamp()) < 600
     assert int(it.router.sh("date +%s")) < time.time() + 600
     it.calls_everywhere()
