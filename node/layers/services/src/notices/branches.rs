@@ -12,6 +12,7 @@ use fipple_store::documents::database_of;
 use futures_util::future::join_all;
 
 use super::phones::REFUSAL_REPORTED_MS;
+use super::sites::WHILE_CUT_OFF;
 use super::{Notice, Notices};
 
 /// The cluster's notices that a site raises itself while it is cut off.
@@ -45,8 +46,7 @@ impl Notices {
             Notice::new(
                 format!("cut_off/{account}"),
                 message!("This site is cut off from the rest of the cluster: {0}", site),
-                "Local calls and voicemail work, but other sites may be unreachable. Changes, \
-                 messages and CDRs are merged when the link is back.",
+                WHILE_CUT_OFF,
                 "Check this site's internet connection, and that a full member is running.",
             )
             .of_account(account)

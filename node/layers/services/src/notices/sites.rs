@@ -10,6 +10,10 @@ use fipple_protocol::NodeId;
 
 use super::{Notice, Notices, causes};
 
+pub(super) const WHILE_CUT_OFF: &str = "Local calls and voicemail work, but other sites may be \
+    unreachable. Outside and emergency calls fail, unless the site still reaches a trunk. \
+    Changes, messages and CDRs are merged when the link is back.";
+
 /// A node, as far as its place matters.
 pub(super) struct Resident<'a> {
     pub(super) id: NodeId,
@@ -143,8 +147,7 @@ fn isolated(site: &str, losses: &[Loss<'_>]) -> Notice {
             site,
             names(losses).message()
         ),
-        "Local calls and voicemail work, but other sites may be unreachable. Changes, messages and \
-         CDRs are merged when the link is back.",
+        WHILE_CUT_OFF,
         "Check the site's internet connection, and that its firewall passes the nodes' UDP port \
          (7400 by default). If both are fine, check the other sites.",
     )
