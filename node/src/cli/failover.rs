@@ -39,7 +39,7 @@ pub(super) async fn show(client: &Client, name: &str, json: bool) -> Result<(), 
 
 pub(super) fn overview(machines: Option<Vec<Machine>>) -> String {
     let Some(machines) = machines else {
-        return "What if a machine fails? This node cannot say: ask a full member.".to_owned();
+        return "What if a machine fails? Unknown on this node: ask a full member.".to_owned();
     };
     let (shown, rest) = machines.split_at(machines.len().min(ROWS_MAX));
     let mut table = Table::new(HEADINGS);
