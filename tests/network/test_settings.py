@@ -112,6 +112,14 @@ def test_a_renewal_drops_no_call_over_tls(office, desks):
     wait_for("all ports have it", lambda: serials(pbx) == [2, 2, 2])
 
 
+def test_the_trunks_tls_port_can_be_closed_and_opened_again(office):
+    pbx = office.pbx
+    pbx.fipple("switch set --trunk-tls-port none")
+    wait_for("it is closed", lambda: ":5081" not in pbx.sh("ss -ltn") and pbx.has_sip(), 60)
+    pbx.fipple("switch set --trunk-tls-port default")
+    wait_for("it is open", lambda: ":5081" in pbx.sh("ss -ltn") and pbx.has_sip(), 60)
+
+
 def test_a_small_rtp_range_lowers_the_limit_of_legs(office):
     pbx = office.pbx
     assert "allows 7372 call legs" in pbx.fipple("switch set --max-sessions 9000 2>&1")
