@@ -103,6 +103,11 @@ def pairs():
     # The first switch is in the middle of the call: it has dialed one leg, or both.
     found.append("even-remote dial:phone attended:redirect early:phone")
     found.append("odd-remote quick:phone early:group attended:mobile blind:pivot")
+    # A pickup across switches is recorded once.
+    found.append("odd-remote quirks-5763 dial:secretary blind:pickup")
+    found.append("odd-remote dial:phone blind:pickup rest:wrong")
+    # The queue's switch is not that of the transferor.
+    found.append("remote-2 in:phone early:callback")
     # A contact's name stays with a callback, and does not follow a redirect at another switch.
     found += ["contact in:callback attended:phone", "contact remote-7 in:redirect-mobile"]
     # The carrier holds a callback with `inactive`.

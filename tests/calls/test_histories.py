@@ -20,6 +20,8 @@ STREAMS, SWITCHES = True, 2
 
 
 def pytest_generate_tests(metafunc):
+    if "history" not in metafunc.fixturenames:
+        return
     options = metafunc.config.option
     dice = random.Random(options.seed)
     found = [] if options.no_pairs else pairs()
@@ -109,9 +111,14 @@ def trace(file, office):
 
 
 @pytest.fixture(scope="module")
-def results(request, provider):
+def offices():
+    return []
+
+
+@pytest.fixture(scope="module")
+def results(request, provider, offices):
     """Plays all selected histories in the background."""
-    items = [item for item in request.session.items if item.module is request.module]
+    items = [item for item in request.session.items if item.function is test_history]
     histories = list(dict.fromkeys(item.callspec.params["history"] for item in items))
     options, applications = request.config.option, Applications()
     # The players that are free, by the phones that their office has at the second switch.
@@ -125,6 +132,7 @@ def results(request, provider):
             with building:
                 player = idle[remote].pop() if idle[remote] else None
                 office = player.office if player else Office(provider, remote=remote)
+                offices.extend([] if player else [office])
             player = player or Player(office, applications, patience_s=3 * bool(options.kills))
             moves = player.prepare(history)
         try:
@@ -159,3 +167,32 @@ def results(request, provider):
 def test_history(results, history):
     faults = results[history].result()
     assert not faults, "; ".join(faults)
+
+
+def past_calls(office):
+    """What the list says about each call and its parties."""
+    calls = office.rest("GET", "calls?page_size=100")
+    told = ("dialled", "dialled_name", "result", "user_outcomes", "missed_by")
+    return {
+        call["id"]: [[call[name] for name in told], [party_of(leg) for leg in call["legs"]]]
+        for call in calls
+    }
+
+
+def party_of(leg):
+    return leg["name"], leg["number"], leg["user_id"], leg["has_talked"]
+
+
+def test_renames_and_removals_change_no_past_call(results, offices):
+    for result in results.values():
+        result.result()
+    for office in offices:
+        before, people = past_calls(office), [*office.users.values()]
+        for number, person in enumerate(people, 701):
+            office.rest("PATCH", f"people/{person}", {"last_name": "New", "extension": f"{number}"})
+        office.wait_until_applied()
+        assert past_calls(office) == before, "after the renames"
+        for person in people[1:]:
+            office.rest("DELETE", f"people/{person}?successor={people[0]}")
+        office.wait_until_applied()
+        assert past_calls(office) == before, "after the removals"

@@ -1,5 +1,6 @@
 """Compares what fipple has written about a call with what its parties did and heard."""
 
+import csv
 import io
 import json
 import math
@@ -125,6 +126,53 @@ def listed(office, _records):
         yield f"timeline: no node has died in {text}"
 
 
+def agreed(office, _records):
+    """Each person's outcome is what their phone did, and is the same in every view."""
+    calls = {call["id"]: call for call in office.calls()}
+    talkers = {leg.party for legs in office.talks for leg in legs}
+    off_hook = {leg.party for leg in office.legs if leg.status == 200}
+    for name, user in office.users.items():
+        outcomes = {
+            key: call["user_outcomes"][user]
+            for key, call in calls.items()
+            if user in call["user_outcomes"]
+        }
+        has_talked = {"placed", "answered"} & set(outcomes.values())
+        if name in talkers and not has_talked and not office.is_cut_short:
+            yield f"outcome: {name} has talked, but has {outcomes}"
+        if "answered" in outcomes.values() and name not in off_hook:
+            yield f"outcome: {name} has not answered, but has {outcomes}"
+        if outcomes:
+            for fault in disagreements(office, user, outcomes, calls):
+                yield f"outcome: {name} has {outcomes}, but {fault}"
+
+
+def disagreements(office, user, outcomes, calls):
+    """What a user's own views say differently."""
+    missed = {key for key, outcome in outcomes.items() if outcome == "missed"}
+    own = {call["id"]: call["result"] for call in office.calls(f"user={user}")}
+    if set(own) != set(outcomes):
+        yield f"their list has {own}"
+    path = f"/v2/accounts/{office.id}/calls?user={user}&accept=csv"
+    since = f"&created_from={int(office.since_ms / 1000) + GREGORIAN_1970_S}"
+    text = office.cluster.at().fetch("GET", path + since).decode("utf-8-sig")
+    rows = csv.DictReader(io.StringIO(text), delimiter=";")
+    exported = {row["Call ID"]: row["Result"].replace(" ", "_") for row in rows}
+    if any(exported.get(key) != result for key, result in own.items()):
+        yield f"their export has {exported}"
+    views = {
+        "their list": {key for key, result in own.items() if result == "missed"},
+        "their missed calls": {call["id"] for call in office.calls(f"user={user}&missed=true")},
+        "missed_by": {key for key, call in calls.items() if user in call["missed_by"]},
+    }
+    for view, found in views.items():
+        if found != missed:
+            yield f"{view} has {found} as missed"
+    totals = office.rest("GET", f"calls/totals?user={user}{since}")
+    if any(totals[result] != [*exported.values()].count(result) for result in exported.values()):
+        yield f"their totals are {totals}"
+
+
 def discreet(office, _records):
     """No trunk gets a contact's name, not even in the hex that switches send each other."""
     ids, names = {leg.id for leg in office.legs}, (CONTACT, CONTACT.encode().hex())
@@ -134,7 +182,7 @@ def discreet(office, _records):
             yield f"privacy: the trunk gets {found} in {message.start}"
 
 
-CHECKS = (money, recorded, labeled, listed, discreet)
+CHECKS = (money, recorded, labeled, listed, agreed, discreet)
 
 
 def audit(office, checks=CHECKS):

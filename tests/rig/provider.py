@@ -14,11 +14,15 @@ from rig.waiting import wait_for
 
 TRUNK_HOST, PHONE_HOST = "127.0.61.1", "127.0.62.1"
 
+METHODS = "INVITE, ACK, BYE, CANCEL, NOTIFY, REFER, UPDATE"
+
 PREFIXES = ["49", "44", "1", "1800", "118", "49118"]
 
 
 class Endpoint(Peer):
     """A peer that gets display updates, and keeps every message that it receives."""
+
+    brand = "Scripted"
 
     def __init__(self, *arguments, **login):
         self.messages = []
@@ -29,8 +33,7 @@ class Endpoint(Peer):
         super().__init__(*arguments, **login)
 
     def post(self, text):
-        # FreeSWITCH sends display updates only to brands that it knows.
-        added = ["User-Agent: Yealink", "Allow: INVITE, ACK, BYE, CANCEL, NOTIFY, REFER, UPDATE"]
+        added = [f"User-Agent: {self.brand}", f"Allow: {METHODS}"]
         added += self.headers if text.startswith("INVITE") else []
         start, rest = text.split("\r\n", 1)
         self.note("sends", Message(text))

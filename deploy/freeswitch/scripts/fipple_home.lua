@@ -32,6 +32,10 @@ local RECORDING_HOOKS = { "execute_on_pre_bridge_fipple", "execute_on_pre_bridge
 -- The caller has it once the other switch has connected somebody.
 local CONNECTED = "fipple_home_connected"
 
+-- On a leg that carries a phone's call to a queue: its device, the number that it has dialed, and
+-- its last finished step.
+local CONSULTATION = "fipple_consultation"
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, get = Common.variable, Common.variable_of
@@ -188,6 +192,10 @@ local function carry_to(account, features, switch, service, words)
       variables[#variables + 1] = "origination_caller_id_" .. part .. "=" .. shown
     end
   end
+  if service == "queue" and variable("fipple_device") ~= "" then
+    local consultation = { variable("fipple_device"), dialed, variable("fipple_place") }
+    variables[#variables + 1] = Inert.assignment(CONSULTATION, table.concat(consultation, " "))
+  end
   variables[#variables + 1] =
     ("api_on_answer_fipple=lua fipple_home.lua watch %s - 0 %s"):format(leg, session:get_uuid())
   Common.follow_party(session:get_uuid())
@@ -230,6 +238,25 @@ function Home.connect(...)
     session:hangup("NORMAL_CLEARING")
   end
   return cause ~= nil
+end
+
+-- Runs on a carried leg that is bridged anew. If an attended transfer has put somebody else behind
+-- it while it waits in a queue, that caller enters the queue in their own right: the other switch
+-- would offer them no callback, and no callflow would continue after the wait.
+---@return boolean has_left whether the caller has left the bridge
+function Home.requeue()
+  local device, dialed, place = variable(CONSULTATION):match("^(%S+) (%S+) ?(%S*)$")
+  local is_waiting = variable("sip_info_h_X-fipple-callee") == ""
+  if not (device and is_waiting and variable("transfer_disposition") == "bridge") then
+    return false
+  end
+  local caller = variable("bridge_to")
+  -- The wait at the other switch then counts as moved, and not as abandoned.
+  session:setVariable("sip_reason", 'SIP;cause=601;text="ATTENDED_TRANSFER"')
+  Common.set(caller, "fipple_transferor", device)
+  Common.set(caller, "fipple_carried_place", place)
+  api:execute("bgapi", "uuid_transfer " .. caller .. " " .. dialed)
+  return true
 end
 
 -- Runs a callflow's `conference`. A room that is in use here, since an outage, stays here.

@@ -7,11 +7,15 @@
 -- What the leg of a phone needs that is rung for another switch.
 local FROM_DIRECTORY = {
   "fipple_party_name", "fipple_party_number", "hold_hangup_xfer_exten", "fipple_own_hold",
-  "fipple_prefers_opus",
+  "fipple_prefers_opus", "update_ignore_ua",
 }
 
 -- The header with which a switch tells the next one that it records the conversation.
 local RECORDED = "sip_info_h_X-fipple-recorded"
+
+-- The header that goes the other way, to a switch that has picked up such a conversation. It has the
+-- UUID of the leg that is recorded.
+local RECORDED_BEYOND = "sip_info_h_X-fipple-recorded-beyond"
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -85,7 +89,12 @@ local function pass_on(leg)
   if has_begun then
     set(peer, RECORDED, "true")
   end
-  if has_begun or get(peer, sent) ~= header_for(number, name) then
+  local is_picked_up = get(leg, RECORDED) ~= "" and get(leg, "fipple_remote_leg") ~= ""
+    and get(peer, "fipple_hosted") ~= "" and get(peer, RECORDED) .. get(peer, RECORDED_BEYOND) == ""
+  if is_picked_up then
+    set(peer, RECORDED_BEYOND, get(leg, "fipple_remote_leg"))
+  end
+  if has_begun or is_picked_up or get(peer, sent) ~= header_for(number, name) then
     Link.tell(peer, number, name)
   end
 end
@@ -128,6 +137,8 @@ function Link.prepare(login)
   session:setVariable("sip_h_X-FS-Support", Common.FS_SUPPORT)
   -- While the phone rings, the other switch calls it "Outbound Call". `Link.follow` ends this.
   session:setVariable("sip_ignore_remote_cid", "true")
+  -- Two switches would agree on stereo Opus, whose channels add up to twice the volume.
+  session:setVariable("originator_codec", (Common.variable("originator_codec"):gsub("@2c", "@1c")))
   -- Without a caller's codec it would be Opus, with which FreeSWITCH loses the DTMF that it relays.
   session:setVariable("codec_string", session:getVariable("codec_string") or "G722,PCMU,PCMA")
 end

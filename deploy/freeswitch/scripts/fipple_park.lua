@@ -33,6 +33,10 @@ local PARKED_AT = "fipple_parked_at"
 -- The number of whoever was parked. A phone at another switch can put somebody else behind its leg.
 local PARKED_PARTY = "fipple_parked_party"
 
+-- valet_park needs milliseconds. Until `watch` has found the slot, an attended transfer to it would
+-- get no recall.
+local PARKING_LOOKS_MAX, PARKING_LOOK_MS = 40, 50
+
 -- What valet_park plays if there is nobody to retrieve.
 local EMPTY_TONE = "tone_stream://%(275,10,600);%(275,100,300)"
 
@@ -92,9 +96,9 @@ local function park(lot, place, ...)
   session:setVariable(PARKED_AT, api:execute("strepoch"):match("%d+"))
   session:setVariable(PARKED_PARTY, (Link.party_of(uuid)))
   session:setVariable("valet_hold_music", music())
+  session:setVariable("inline_destination", "")
   if ... then
-    local command = table.concat({ "lua fipple_park.lua watch", uuid, lot, ... }, " ")
-    api:execute("sched_api", "+1 none " .. command .. "&")
+    api:execute("luarun", table.concat({ "fipple_park.lua watch", uuid, lot, ... }, " "))
   end
   -- A # would end valet_park, and the call.
   session:execute("block_dtmf")
@@ -155,16 +159,21 @@ local function remind_later(uuid, lot, place, seconds, ...)
   api:execute("sched_api", "+" .. seconds .. " " .. timer .. " " .. command .. "&")
 end
 
-local function watch(uuid, lot, seconds, rings, phone, own)
-  local _, places_of = places(lot)
-  if not places_of[uuid] then
-    -- The scheduler counts whole seconds, so this can run just before valet_park does.
-    freeswitch.msleep(500)
-    _, places_of = places(lot)
+-- The slot in which a call is about to be parked; nil if it retrieves somebody instead.
+local function await_place(uuid, lot)
+  for _ = 1, PARKING_LOOKS_MAX do
+    freeswitch.msleep(PARKING_LOOK_MS)
+    local place = select(2, places(lot))[uuid]
+    -- valet_park sets that variable just after it has chosen the slot.
+    if place and variable(uuid, "inline_destination"):find("valet_park:", 1, true) then
+      return place
+    end
   end
-  local place = places_of[uuid]
+end
+
+local function watch(uuid, lot, seconds, rings, phone, own)
+  local place = await_place(uuid, lot)
   if not place then
-    -- The call has taken somebody who was there.
     return
   end
   if own then

@@ -108,6 +108,9 @@ if argv[1] == "version" then
 elseif argv[1] == "show" then
   show(argv[2])
 elseif argv[1] == "bridged" then
+  if Common.variable("fipple_consultation") ~= "" and Common.script("fipple_home.lua").requeue() then
+    return
+  end
   -- The other leg's profile may be swapped now too.
   Common.follow_party(Common.variable("bridge_to"))
   api:execute("bgapi", "lua fipple_party.lua show " .. session:get_uuid())

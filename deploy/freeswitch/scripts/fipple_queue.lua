@@ -123,7 +123,9 @@ local function outcome()
   if Common.exists(session:get_uuid()) then
     return "left"
   end
-  local has_moved = variable("fipple_lost") ~= "" or variable("sip_reason"):find("MEDIA_TIMEOUT")
+  local reason = variable("sip_reason")
+  local has_moved = variable("fipple_lost") ~= "" or reason:find("MEDIA_TIMEOUT")
+    or reason:find("ATTENDED_TRANSFER")
   return variable("fipple_hosted") ~= "" and has_moved and "moved" or nil
 end
 

@@ -57,6 +57,9 @@ local BRIDGE_ENDS = "execute_on_post_bridge_fipple"
 -- INVITE, and with this header of a SIP INFO: an attended transfer can begin that in mid-call.
 local RECORDED_THERE = "sip_info_h_X-fipple-recorded"
 
+-- A switch that picks up such a call learns from this header which leg is recorded.
+local RECORDED_BEYOND = "sip_info_h_X-fipple-recorded-beyond"
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get = Common.variable_of
@@ -105,13 +108,16 @@ local function remote_writer(legs)
     local remote = get(leg, "fipple_remote_leg")
     if remote ~= "" and get(leg, RECORDED_THERE) ~= "" then
       return remote
+    elseif remote == "" and get(leg, RECORDED_BEYOND) ~= "" then
+      return Common.script("fipple_inert.lua").token(get(leg, RECORDED_BEYOND))
     end
   end
 end
 
 local function tell_next_switch(legs)
   for _, leg in ipairs(legs) do
-    if get(leg, "fipple_remote_phone") ~= "" and get(leg, "fipple_remote_leg") == "" then
+    local is_next = get(leg, "fipple_remote_phone") ~= "" and get(leg, "fipple_remote_leg") == ""
+    if is_next and get(leg, RECORDED_BEYOND) == "" then
       set({ leg }, RECORDED_THERE, "true")
       api:execute("uuid_send_info", leg)
     end

@@ -25,6 +25,11 @@ impl Trunk<'_> {
     pub fn identity_header(self) -> IdentityHeader {
         at(self.fields, "identity_header").unwrap_or(IdentityHeader::Asserted)
     }
+
+    /// Whether that header has the number of a forwarded outside caller, if `From` cannot.
+    pub fn passes_caller_id(self) -> bool {
+        at(self.fields, "pass_caller_id").unwrap_or(false)
+    }
 }
 
 impl<'a> Gateway<'a> {

@@ -99,7 +99,11 @@ fn rule(rule: &RouteRule) -> String {
 
 fn trunk(trunk: &RouteTrunk, is_private: bool) -> String {
     let [name, dials] = [&trunk.name, &trunk.dials].map(|it| cell(it.as_deref().unwrap_or("")));
-    let caller_id = cell(if is_private { "withheld" } else { &trunk.caller_id });
+    let caller_id = cell(match trunk.caller_id.as_str() {
+        _ if is_private => "withheld",
+        "" => "chosen by the carrier",
+        number => number,
+    });
     let mut parts = vec![format!("dials {dials}, caller ID {caller_id}")];
     parts.extend(trunk.rule.as_ref().map(|rule| format!("rule {rule}")));
     parts.extend(trunk.cost.as_ref().map(|cost| format!("cost {}", price(cost))));

@@ -30,6 +30,15 @@ const HEADER_MAX_BYTES: usize = 200;
 /// Keeps the switch from adding a `P-Asserted-Identity` of its own.
 const NOT_ASSERTED: &str = "sip_cid_type=none";
 
+/// What the trunk's identity header has.
+enum Assertion<'a> {
+    /// The caller ID, which the switch asserts by itself.
+    CallerId,
+    Number(&'a str),
+    /// The carrier then shows the number of the login.
+    Nothing,
+}
+
 /// A call through one gateway.
 pub(crate) struct Invite<'a> {
     pub(crate) gateway: Gateway<'a>,
@@ -77,39 +86,71 @@ impl Invite<'_> {
         codecs_and_headers(self.gateway, self.privacy.hides_number)
     }
 
-    /// The headers that tell the carrier whose call it is. Without any, the switch asserts the
-    /// caller ID, and carriers refuse one that does not belong to their customer.
+    /// The headers that tell the carrier whose call it is.
     pub(crate) fn identity(&self) -> Vec<Inert> {
-        let (trunk, caller, mut variables) = (self.gateway.trunk, self.caller, Vec::new());
-        let (fixed, is_withheld) = (trunk.fixed_caller_id(), self.privacy.hides_number);
-        let uri = |number: &str| inert!("<sip:{}@{}>", self.calling(number), domain(self.gateway));
-        // The switch dials the account's own number if a call leaves as it came.
-        let forwarder = self.diverted_by.filter(|own| *own != self.number);
-        let forwarder = forwarder.map(|own| fixed.unwrap_or(own));
-        if let Some(own) = forwarder.filter(|_| trunk.wants_diversion()) {
-            variables.push(header("Diversion", &inert!("{};reason=unknown;counter=1", uri(own))));
+        let mut variables = Vec::new();
+        let is_withheld = self.privacy.hides_number;
+        if let Some(own) = self.forwarder().filter(|_| self.gateway.trunk.wants_diversion()) {
+            let uri = inert!("<sip:{}@{}>", self.calling(own), domain(self.gateway));
+            variables.push(header("Diversion", &inert!("{};reason=unknown;counter=1", uri)));
         }
+        variables.extend(is_withheld.then(|| header("Privacy", &"id".into())));
+        match self.assertion() {
+            Assertion::CallerId => {}
+            Assertion::Number(number) => {
+                variables.extend(identity(self.gateway, &self.calling(number), is_withheld));
+            }
+            Assertion::Nothing => variables.push(NOT_ASSERTED.into()),
+        }
+        variables
+    }
+
+    /// The number that the carrier is given to show: the one in `From`, or else the one in the
+    /// identity header. None if it gets only the trunk's username.
+    pub(crate) fn presented_number(&self) -> Option<String> {
+        let has_header = self.gateway.trunk.identity_header() != IdentityHeader::None;
+        match self.assertion() {
+            _ if self.is_emergency || self.gateway.has_caller_in_from() => {
+                Some(self.shown_caller().number)
+            }
+            Assertion::CallerId => Some(self.shown_caller().number),
+            Assertion::Number(number) if has_header => Some(self.calling(number)),
+            Assertion::Number(_) | Assertion::Nothing => None,
+        }
+    }
+
+    /// The account's own number, if it sends an outside caller on.
+    fn forwarder(&self) -> Option<&str> {
+        // The switch dials the account's own number if a call leaves as it came.
+        let own = self.diverted_by.filter(|own| *own != self.number)?;
+        Some(self.gateway.trunk.fixed_caller_id().unwrap_or(own))
+    }
+
+    fn assertion(&self) -> Assertion<'_> {
+        let trunk = self.gateway.trunk;
+        let fixed = trunk.fixed_caller_id();
+        let is_withheld = self.privacy.hides_number;
         let is_automatic = trunk.identity_header() == IdentityHeader::Asserted;
-        let asserted = match trunk.asserted_identity() {
-            AssertedIdentity::Caller if !is_withheld && is_automatic => return variables,
+        let passes_caller = trunk.passes_caller_id()
+            && !self.gateway.has_caller_in_from()
+            && !is_withheld
+            && self.caller.public_number().is_some();
+        let chosen = match trunk.asserted_identity() {
+            AssertedIdentity::Caller if !is_withheld && is_automatic => return Assertion::CallerId,
             AssertedIdentity::Caller => None,
-            AssertedIdentity::Account => forwarder,
+            // Most carriers refuse a number that does not belong to their customer.
+            AssertedIdentity::Account => self.forwarder().filter(|_| !passes_caller),
             AssertedIdentity::Fixed(number) => Some(number),
         };
         // The carrier still has to know who calls, and keeps it to itself (RFC 3325).
-        let own = fixed.or(caller.public_number()).or(forwarder);
-        let asserted = asserted.or(own.filter(|_| is_withheld || !is_automatic));
-        variables.extend(is_withheld.then(|| header("Privacy", &"id".into())));
-        if let Some(number) = asserted {
-            variables.extend(identity(self.gateway, &self.calling(number), is_withheld));
-        } else if is_withheld
-            || !is_automatic
-            || fixed.is_none() && self.number.starts_with('+') && caller.is_extension()
-        {
-            // The carrier then shows the number of the login.
-            variables.push(NOT_ASSERTED.into());
+        let own = fixed.or(self.caller.public_number()).or(self.forwarder());
+        let is_extension =
+            fixed.is_none() && self.number.starts_with('+') && self.caller.is_extension();
+        match chosen.or(own.filter(|_| is_withheld || !is_automatic)) {
+            Some(number) => Assertion::Number(number),
+            None if is_withheld || !is_automatic || is_extension => Assertion::Nothing,
+            None => Assertion::CallerId,
         }
-        variables
     }
 
     fn country(&self) -> &str {

@@ -7,7 +7,7 @@ use super::device::{RING_MAX_S, RINGBACK};
 use crate::carriers::{NO_CREDIT, is_final};
 use crate::dial::Bridge;
 use crate::engine::{Application, Move, Turn, states, transferor};
-use crate::policy::{Actor, Call, Permit, Purpose, Verdict, ask};
+use crate::policy::{Actor, Call, Permit, Purpose, Reason, Verdict, ask};
 use crate::prompts::prompt;
 use crate::recording::Recording;
 use crate::schema::{
@@ -15,6 +15,9 @@ use crate::schema::{
     integer, list, text, word,
 };
 use crate::sound::{playlist, sound};
+
+/// The cause that phones get as 403.
+const BARRED: &str = "OUTGOING_CALL_BARRED";
 
 static RESOURCES_STEP: StepType = StepType {
     name: "resources",
@@ -86,6 +89,8 @@ states! {
         Told = "told",
         /// It has responded with 402.
         Refused = "refused",
+        /// It has announced that the call is barred. Earlier releases ask the policy again.
+        Barred = "barred",
     }
 }
 
@@ -103,21 +108,44 @@ impl Module for Resources {
             return Move::HangUp("NORMAL_CLEARING".to_owned());
         }
         let lacks_credit = outcome.disposition == NO_CREDIT && outcome.status.is_none();
-        // A transferred caller returns to the transferor, whose credit is none of their business.
-        let is_told = turn.node.child(NO_CREDIT).is_none() && transferor(turn).is_none();
+        // A transferred caller returns to the transferor, whose limits are none of their business.
+        let is_told = |cause: &str| turn.node.child(cause).is_none() && transferor(turn).is_none();
         match turn.state().unwrap_or(State::Arrived) {
-            State::Arrived => dial(turn, None),
-            State::Tried(_) if lacks_credit && is_told => {
-                let prompt = playlist(&prompt(turn, "no_credit"));
-                Move::run(Application::new("playback", prompt), State::Told)
+            State::Arrived => match verdict(turn) {
+                Err(denial) if denial.cause() == BARRED && is_told(BARRED) && is_dialed(turn) => {
+                    announce(turn, prompt_for(&denial.reason), State::Barred)
+                }
+                verdict => dial(turn, verdict, None),
+            },
+            State::Barred => Move::HangUp(BARRED.to_owned()),
+            State::Tried(_) if lacks_credit && is_told(NO_CREDIT) => {
+                announce(turn, "no_credit", State::Told)
             }
-            State::Tried(index) => dial(turn, Some(index)),
+            State::Tried(index) => dial(turn, verdict(turn), Some(index)),
             State::Told if !turn.facts.is_answered => {
                 let response = Application::new("respond", "402 Payment Required");
                 Move::run(response, State::Refused)
             }
             State::Told | State::Refused => Move::HangUp(NO_CREDIT.to_owned()),
         }
+    }
+}
+
+/// Plays a prompt as early media.
+fn announce(turn: &Turn<'_>, name: &str, state: State) -> Move {
+    Move::run(Application::new("playback", playlist(&prompt(turn, name))), state)
+}
+
+/// Whether somebody at a phone has dialed the number, and waits for an answer.
+fn is_dialed(turn: &Turn<'_>) -> bool {
+    let is_phone = turn.calling_device().is_some_and(|device| device.sip_username().is_some());
+    is_phone && !turn.facts.is_answered
+}
+
+fn prompt_for(reason: &Reason) -> &'static str {
+    match reason {
+        Reason::Restricted(..) | Reason::NotAllowed(..) | Reason::FraudAlarm(_) => "call-barred",
+        _ => "call-suspended",
     }
 }
 
@@ -136,10 +164,10 @@ fn verdict(turn: &Turn<'_>) -> Verdict {
     ask(turn, Call { flags: &flags, caller_id_type: Settings(turn.data).caller_id_type(), ..call })
 }
 
-fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
+fn dial(turn: &Turn<'_>, verdict: Verdict, failed: Option<usize>) -> Move {
     let settings = Settings(turn.data);
     let (timeout, hears_network) = (settings.ring_seconds(), !settings.ignores_early_media());
-    try_route(turn, verdict(turn), failed, (timeout, settings.ringback(), hears_network))
+    try_route(turn, verdict, failed, (timeout, settings.ringback(), hears_network))
 }
 
 /// Tries the route after the one that has failed, and remembers its index.

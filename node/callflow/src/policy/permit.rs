@@ -58,6 +58,8 @@ pub struct TrunkRoute {
     pub caller_name: String,
     /// The caller's number, as sent.
     pub caller_number: String,
+    /// The number that the carrier is given to show; none if it gets only the trunk's username.
+    pub presented_number: Option<String>,
     /// What the account pays.
     pub price: Option<Tariff>,
     /// What the carrier charges.

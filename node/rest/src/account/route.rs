@@ -146,7 +146,7 @@ pub struct RouteLeg {
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RouteTrunk {
-    /// The caller ID that is sent.
+    /// The caller ID that the carrier gets. Empty if it gets none, and so shows the trunk's own.
     pub caller_id: String,
     /// Whether the switch reports it as down.
     pub is_down: bool,

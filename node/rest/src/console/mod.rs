@@ -11,7 +11,7 @@ mod queues;
 mod trials;
 
 pub use browsers::{BrowserConnection, BrowserLogin, ParkedCall, Presence};
-pub use calls::{BlockedCaller, CallsToday};
+pub use calls::{BlockedCaller, CallTotals, CallsToday};
 pub use hours::{Holiday, Hours, Region};
 pub use https::{CertificateStatus, HttpsStatus};
 pub use logins::{

@@ -61,6 +61,10 @@ pub(super) struct TrunkFlags {
     /// Remote-Party-ID [default: asserted]
     #[arg(long, value_name = "HEADER", value_parser = IdentityHeader::WORDS)]
     identity_header: Option<String>,
+    /// Whether forwarded calls assert the original caller if From has the username [default: on]
+    #[arg(long, value_name = "on|off", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    pass_caller_id: Option<bool>,
     /// How the carrier wants numbers [default: e164, such as +4930123456]
     #[arg(long, value_name = "FORMAT", value_parser = fipple_callflow::NUMBER_FORMATS)]
     format: Option<String>,
@@ -125,6 +129,7 @@ impl TrunkFlags {
             "registration": self.registration,
             "caller_id_number": self.caller_id,
             "identity_header": self.identity_header,
+            "pass_caller_id": self.pass_caller_id,
             "calls": self.calls,
             "calls_per_second": self.calls_per_second,
             "did_source": self.did_source,

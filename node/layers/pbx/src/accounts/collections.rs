@@ -326,7 +326,7 @@ impl Accounts {
         };
         correct(place.kind.fields, &mut fields);
         fill_in(place.kind.fields, &mut fields);
-        self.filter_new_trunk(place, &mut fields);
+        self.preset_new_trunk(place, &mut fields);
         self.tidy_callbacks(place, &mut fields).await?;
         check(place.kind, &Map::new(), &fields)?;
         check_claims(place.kind, &Map::new(), &fields)?;

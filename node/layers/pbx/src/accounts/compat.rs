@@ -5,7 +5,7 @@
 
 use fipple_base::message;
 use fipple_callflow::is_url;
-use fipple_cluster::{OFFICES_FORMAT, TRANSCRIPTION_FORMAT};
+use fipple_cluster::{CALLER_ID_FORMAT, OFFICES_FORMAT, TRANSCRIPTION_FORMAT};
 use fipple_model::fields::at;
 use fipple_model::{
     Account, CallForward, CallRule, Device, FeatureKey, Fields, Limits, Mailbox, Principal, Queue,
@@ -60,6 +60,21 @@ impl Accounts {
         let had = transcription_settings(id, before);
         let new = transcription_settings(id, after).into_iter().find(|path| !had.contains(path));
         new.map_or(Ok(()), |path| self.check_format(TRANSCRIPTION_FORMAT, path))
+    }
+
+    /// Refuses to turn on what needs [`CALLER_ID_FORMAT`] while a member lacks that.
+    pub(super) fn check_caller_id_format(
+        &self,
+        kind: &str,
+        change: [&Fields; 2],
+    ) -> Result<(), Rejection> {
+        let path = match kind {
+            "resource" => "pass_caller_id",
+            ACCOUNT => "provision.replace_directory",
+            _ => return Ok(()),
+        };
+        let [was_on, is_on] = change.map(|fields| at(fields, path) == Some(true));
+        if is_on && !was_on { self.check_format(CALLER_ID_FORMAT, path) } else { Ok(()) }
     }
 
     /// Refuses a change, given as before and after, that an older member would ignore.

@@ -6,7 +6,8 @@ use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_callflow::is_for_applications;
 use fipple_cluster::{
-    APPLICATIONS_FORMAT, PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
+    APPLICATIONS_FORMAT, CALLER_ID_FORMAT, PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT,
+    SPEECH_FORMAT,
 };
 use fipple_model::{CallForward, Conference, Device, Document, Fields, Principal, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
@@ -14,6 +15,10 @@ use fipple_store::documents::{TYPE_INDEX, database_of};
 use super::compat::{needs_speech, new_transcription_service, sip_settings, unsupported_step};
 use super::types::{API_KEY, CALLFLOW, SPEECH};
 use super::{Accounts, Place, Problems, Rejection};
+
+/// What is on for a new trunk, once all members have the format.
+const NEW_TRUNK_FLAGS: [(&str, u32); 2] =
+    [("filter_headers", SIP_SETTINGS_FORMAT), ("pass_caller_id", CALLER_ID_FORMAT)];
 
 fn mac_of(device: &Fields) -> Option<String> {
     mac(Device::new("", device).mac_address()?)
@@ -26,11 +31,14 @@ fn forward_of(party: &Fields) -> Option<&str> {
 
 impl Accounts {
     /// A default in the schema would change existing trunks too.
-    pub(super) fn filter_new_trunk(&self, place: Place<'_>, fields: &mut Fields) {
-        if place.kind.name == "resource"
-            && self.documents().members_behind(SIP_SETTINGS_FORMAT).is_empty()
-        {
-            fields.entry("filter_headers").or_insert(true.into());
+    pub(super) fn preset_new_trunk(&self, place: Place<'_>, fields: &mut Fields) {
+        if place.kind.name != "resource" {
+            return;
+        }
+        for (name, format) in NEW_TRUNK_FLAGS {
+            if self.documents().members_behind(format).is_empty() {
+                fields.entry(name).or_insert(true.into());
+            }
         }
     }
 
@@ -77,6 +85,7 @@ impl Accounts {
         if let Some(field) = has.into_iter().find(|it| !had.contains(it)) {
             self.check_format(SIP_SETTINGS_FORMAT, field)?;
         }
+        self.check_caller_id_format(place.kind.name, [before, after])?;
         self.check_front_desk(place.kind.name, [before, after])?;
         let supervised = |user| fipple_model::Supervisor(user).queue_ids().map(Vec::from_iter);
         if supervised(after).is_some() && supervised(before).is_none() {

@@ -131,6 +131,8 @@ impl Phone<'_> {
             // If the bridge of a phone on hold ends late, FreeSWITCH hangs up the held party, even
             // after a transfer (`switch_ivr_bridge.c`). This way, only one that is left alone ends.
             ("hold_hangup_xfer_exten", "hangup:inline".to_owned()),
+            // mod_sofia would send display updates only to the brands that it knows.
+            ("update_ignore_ua", "true".to_owned()),
             // mod_voicemail would look for a mailbox of its own each time that the phone registers.
             ("send-message-query-on-register", "false".to_owned()),
         ];

@@ -99,8 +99,9 @@ fn name_remote_phones(legs: &mut [Record]) {
             legs[first].clone();
         let Some(facts) = &mut legs[first].facts else { continue };
         facts.kind = LegKind::Link;
-        let (user, own) = (facts.user.clone(), legs[phone].clone());
-        let facts = own.facts.clone().map(|facts| Facts { user, ..facts });
+        let Facts { user, names, .. } = facts.clone();
+        let own = legs[phone].clone();
+        let facts = own.facts.clone().map(|facts| Facts { user, names, ..facts });
         legs[phone] =
             Record { device, callee_id_name, callee_id_number, destination_number, facts, ..own };
     }

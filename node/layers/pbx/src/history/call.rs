@@ -1,4 +1,4 @@
-//! One call: its parties, their conversations, and who has missed it.
+//! One call: its parties, their conversations, and to whom it was offered.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -110,6 +110,12 @@ impl Call {
         }
     }
 
+    /// The name that this number had. None in CDRs of earlier releases, and in erased ones.
+    pub fn dialed_name(&self) -> Option<&str> {
+        let dialers = self.legs.iter().filter(|leg| leg.destination_number == self.dialed());
+        dialers.filter_map(Record::names).find_map(|names| names.dialed.as_deref())
+    }
+
     /// Whether somebody can have waited for a leg's phone or offers. An application has stopped
     /// waiting once its recipient answers.
     pub(super) fn is_awaited(&self, leg: &Record) -> bool {
@@ -139,11 +145,13 @@ impl Call {
 
     /// Whether two people talked. One of them may still be on the phone.
     pub(super) fn is_connected(&self) -> bool {
-        let talks_on = |leg: &Record| {
-            leg.answered_at_ms.is_some()
-                && leg.bridge().is_some_and(|(peer, _)| self.missing.contains(peer))
-        };
-        self.conversations().next().is_some() || self.legs.iter().any(talks_on)
+        self.conversations().next().is_some() || self.legs.iter().any(|leg| self.talks_on(leg))
+    }
+
+    /// Whether a leg's party has talked to one that has no record yet.
+    pub(super) fn talks_on(&self, leg: &Record) -> bool {
+        leg.answered_at_ms.is_some()
+            && leg.bridge().is_some_and(|(peer, _)| self.missing.contains(peer))
     }
 
     pub(super) fn has_event(&self, kind: EventKind) -> bool {
@@ -157,7 +165,10 @@ impl Call {
     }
 
     /// When it was offered to whom. A phone need not have a user.
-    fn offers<'a>(&'a self, owners: &'a Owners) -> impl Iterator<Item = (u64, Option<&'a str>)> {
+    pub(super) fn offers<'a>(
+        &'a self,
+        owners: &'a Owners,
+    ) -> impl Iterator<Item = (u64, Option<&'a str>)> {
         let awaited = self.legs.iter().filter(|leg| self.is_awaited(leg));
         let offers = awaited.flat_map(|leg| leg.events_of(EventKind::Offered));
         let rings = self.rung().map(|leg| (leg.created_at_ms, user_of(leg, owners)));
@@ -190,34 +201,13 @@ impl Call {
             || self.has_event(EventKind::Conference)
     }
 
-    /// Whether somebody called the account or one of its users, and reached nobody. Outbound calls
-    /// are never missed, unless an application has sent them to the account's people.
-    pub fn is_missed(&self) -> bool {
-        let caller = self.first();
-        let is_incoming = !caller.is_outbound()
-            && match caller.kind() {
-                LegKind::Pstn => true,
-                LegKind::Other => caller.answered_at_ms.is_none(),
-                _ => false,
-            };
-        (is_incoming || self.has_waited_since(0)) && !self.is_connected() && !self.is_served()
+    /// The users whose phones took part, or to whom the call was offered.
+    pub(super) fn users<'a>(&'a self, owners: &'a Owners) -> impl Iterator<Item = &'a str> {
+        let on_phones = self.legs.iter().filter_map(|leg| user_of(leg, owners));
+        on_phones.chain(self.offers(owners).filter_map(|(_, user)| user))
     }
 
-    /// The users to whom it was offered after its last conversation began, such as the target of an
-    /// unanswered transfer.
-    pub fn missed_by<'a>(&'a self, owners: &'a Owners) -> BTreeSet<&'a str> {
-        let since_ms = match self.conversations().last() {
-            Some(last) if self.missing.is_empty() => last.started_at_ms + 1,
-            None if self.is_missed() => 0,
-            _ => return BTreeSet::new(),
-        };
-        let later = self.offers(owners).filter(|(at_ms, _)| *at_ms >= since_ms);
-        later.filter_map(|(_, user)| user).collect()
-    }
-
-    /// Whether a user's phone took part, or the call was offered to the user.
     pub fn involves(&self, user: &str, owners: &Owners) -> bool {
-        self.legs.iter().any(|leg| user_of(leg, owners) == Some(user))
-            || self.offers(owners).any(|(_, offered)| offered == Some(user))
+        self.users(owners).any(|involved| involved == user)
     }
 }

@@ -6,7 +6,7 @@ use fipple_base::Error;
 use fipple_protocol::NodeId;
 use fipple_store::journal::{Key, PAGE_MAX, Search};
 
-use super::{Call, Owners, assemble, user_of};
+use super::{Call, Owners, Tally, assemble, user_of};
 use crate::records::{Page, Record, Records, words};
 
 /// How long before and after a leg the other legs of its call are looked for, in milliseconds.
@@ -50,11 +50,9 @@ impl Query {
         {
             return false;
         }
-        match (&self.user, self.is_missed) {
-            (Some(user), true) => call.missed_by(&self.owners).contains(&**user),
-            (Some(user), false) => call.involves(user, &self.owners),
-            (None, is_missed) => !is_missed || call.is_missed(),
-        }
+        let user = self.user.as_deref();
+        user.is_none_or(|user| call.involves(user, &self.owners))
+            && (!self.is_missed || call.tally(user, &self.owners) == Tally::Missed)
     }
 }
 

@@ -17,4 +17,4 @@ pub mod waits;
 pub use assembly::assemble;
 pub use call::{Call, Owners, user_of};
 pub use lookup::{History, Query};
-pub use outcome::Outcome;
+pub use outcome::{Outcome, Tally, UserOutcome};

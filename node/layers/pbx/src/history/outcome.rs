@@ -1,9 +1,12 @@
-//! What became of a call, for lists and reports.
+//! What became of a call, for the office and for each person. Lists, exports and reports only show
+//! what is decided here.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::call::Call;
-use crate::records::{EventKind, Record};
+use super::call::{Call, Owners, user_of};
+use crate::records::{EventKind, LegKind, Record};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -13,10 +16,40 @@ pub enum Outcome {
     /// A menu, a feature code, a conference, a fax or a voice agent took it.
     SelfService,
     Voicemail,
+    /// The caller left a queue to be called back, and has not been reached yet.
+    Callback,
+    /// The account has chosen to reject this caller.
+    Blocked,
     /// The caller hung up while waiting.
     Abandoned,
     /// It was refused, or rang out.
     Failed,
+}
+
+/// What a call was for one person.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UserOutcome {
+    Placed,
+    Answered,
+    /// They took it at the outside number to which they forward.
+    Forwarded,
+    AnsweredElsewhere,
+    Missed,
+    /// It was offered to them, and then the caller asked for a callback.
+    Callback,
+}
+
+/// How a list labels and counts a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Tally {
+    Answered,
+    Missed,
+    /// It reached nobody, but the list's reader was not the one to take it.
+    NotAnswered,
+    Callback,
+    Blocked,
 }
 
 impl Call {
@@ -27,8 +60,12 @@ impl Call {
         let has_left = self.recipient().is_some_and(|it| it.hung_up_by == "callee");
         if self.is_connected() || self.has_only_application() {
             Outcome::Answered
+        } else if self.awaits_callback() {
+            Outcome::Callback
         } else if self.has_event(EventKind::Voicemail) {
             Outcome::Voicemail
+        } else if self.is_blocked() {
+            Outcome::Blocked
         } else if self.is_served() || caller.answered_at_ms.is_some() && !has_waited {
             Outcome::SelfService
         } else if caller.hung_up_by == "caller" || has_left || caller.disposition == "canceled" {
@@ -36,6 +73,104 @@ impl Call {
         } else {
             Outcome::Failed
         }
+    }
+
+    /// Whether somebody called the account or one of its users, and reached nobody. Outbound calls
+    /// are never missed, unless an application has sent them to the account's people.
+    pub fn is_missed(&self) -> bool {
+        let caller = self.first();
+        let is_incoming = !caller.is_outbound()
+            && match caller.kind() {
+                LegKind::Pstn => true,
+                LegKind::Other => caller.answered_at_ms.is_none(),
+                _ => false,
+            };
+        let is_settled =
+            self.is_connected() || self.is_served() || self.is_blocked() || self.awaits_callback();
+        (is_incoming || self.has_waited_since(0)) && !is_settled
+    }
+
+    /// The outcome for each user who is involved.
+    pub fn user_outcomes<'a>(&'a self, owners: &'a Owners) -> BTreeMap<&'a str, UserOutcome> {
+        let missed_by = self.missed_by(owners);
+        let outcome_for = |user: &str| {
+            let mut own = self.legs.iter().filter(|leg| user_of(leg, owners) == Some(user));
+            if missed_by.contains(user) {
+                UserOutcome::Missed
+            } else if self.calling_user(owners) == Some(user) {
+                UserOutcome::Placed
+            } else if own.any(|leg| self.has_talked(leg) || self.talks_on(leg)) {
+                UserOutcome::Answered
+            } else if self.is_forwarded_by(user) {
+                UserOutcome::Forwarded
+            } else if self.awaits_callback() {
+                UserOutcome::Callback
+            } else {
+                UserOutcome::AnsweredElsewhere
+            }
+        };
+        self.users(owners).map(|user| (user, outcome_for(user))).collect()
+    }
+
+    /// The users to whom it was offered after its last conversation began, such as the target of an
+    /// unanswered transfer.
+    pub fn missed_by<'a>(&'a self, owners: &'a Owners) -> BTreeSet<&'a str> {
+        // Nobody misses their own call, unless it was returning to them.
+        let (since_ms, caller) = match self.conversations().last() {
+            _ if self.awaits_callback() => return BTreeSet::new(),
+            Some(last) if self.missing.is_empty() => (last.started_at_ms + 1, None),
+            None if self.is_missed() => (0, self.calling_user(owners)),
+            _ => return BTreeSet::new(),
+        };
+        let later = self.offers(owners).filter(|(at_ms, _)| *at_ms >= since_ms);
+        later.filter_map(|(_, user)| user).filter(|user| Some(*user) != caller).collect()
+    }
+
+    /// How it counts in the office's list, or in that of one user.
+    pub fn tally(&self, user: Option<&str>, owners: &Owners) -> Tally {
+        let is_missed = match user {
+            Some(user) => self.missed_by(owners).contains(user),
+            None => self.is_missed(),
+        };
+        match self.outcome() {
+            _ if is_missed => Tally::Missed,
+            Outcome::Callback => Tally::Callback,
+            Outcome::Blocked => Tally::Blocked,
+            Outcome::Abandoned | Outcome::Failed => Tally::NotAnswered,
+            _ if self.is_missed() => Tally::NotAnswered,
+            _ => Tally::Answered,
+        }
+    }
+
+    fn calling_user<'a>(&'a self, owners: &'a Owners) -> Option<&'a str> {
+        user_of(self.parties()[0], owners)
+    }
+
+    /// Whether a blacklist or a callflow has rejected an outside caller before anybody was tried.
+    fn is_blocked(&self) -> bool {
+        let [caller] = &self.legs[..] else { return false };
+        caller.kind() == LegKind::Pstn
+            && !caller.is_outbound()
+            && caller.answered_at_ms.is_none()
+            && caller.hangup_cause == "CALL_REJECTED"
+            && caller.hung_up_by != "caller"
+            && !self.has_waited_since(0)
+    }
+
+    /// Whether the caller has asked a queue for a callback, and has talked to nobody since.
+    fn awaits_callback(&self) -> bool {
+        let requests = self.legs.iter().flat_map(|leg| leg.events_of(EventKind::CallbackRequested));
+        let Some(asked_ms) = requests.map(|request| request.at_ms).max() else { return false };
+        !self.has_event(EventKind::CalledBack)
+            && self.conversations().all(|segment| segment.started_at_ms < asked_ms)
+    }
+
+    /// Whether somebody talked at the outside number to which a user forwards.
+    fn is_forwarded_by(&self, user: &str) -> bool {
+        let outside =
+            self.legs.iter().filter(|leg| leg.is_outbound() && leg.kind() == LegKind::Pstn);
+        let mut taken = outside.filter(|leg| self.has_talked(leg));
+        taken.any(|leg| leg.forwarder() == Some(user))
     }
 
     /// Whether an application's call was answered, and not passed on to anybody who could miss it.

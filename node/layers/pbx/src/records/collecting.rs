@@ -18,7 +18,7 @@ use super::lag::Lag;
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content};
-use super::{Records, cdr, faxes, queue_visits, steps};
+use super::{Records, cdr, faxes, names, queue_visits, steps};
 use crate::media::Length;
 
 /// How often a node looks for new files, if nobody leaves a message. Starting a shell on the switch
@@ -206,6 +206,7 @@ impl<A: Link + Send> Collector<'_, A> {
                 }
             }
         }
+        names::keep(record, cdr, &**numbers).await;
     }
 
     /// Whether something was recorded: a caller who hangs up at the beep leaves an empty file.
@@ -282,11 +283,15 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
             }
             self.complete(&mut record, SwitchCdr::of(&parsed.0)).await;
             stories.extend(steps::entry(&parsed.0, &record));
+            let mut has_message = false;
             for recorded in messages::read(content, &record) {
                 if self.is_kept(&recorded).await? {
+                    has_message |= recorded.is_voicemail;
                     documents.push(recorded.write);
                 }
             }
+            // A caller who hangs up at the beep has left no message.
+            record.events.retain(|event| has_message || event.kind != EventKind::Voicemail);
             documents.extend(faxes::read(&parsed.0, &record));
             let variables = SwitchCdr::of(&parsed.0).variables();
             recovered.extend((variables.named("recovered") == "true").then(|| record.uuid.clone()));

@@ -9,6 +9,7 @@ use fipple_callflow::MESSAGE;
 use fipple_model::{CdrVariables, SwitchCdr};
 use serde::{Deserialize, Serialize};
 
+use super::names::Names;
 use super::record::Record;
 use super::{queue_visits, shaken, steps};
 
@@ -53,6 +54,9 @@ pub struct Facts {
     /// The STIR/SHAKEN attestation.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub attestation: String,
+    /// What people and places were called at that time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) names: Option<Names>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -138,7 +142,7 @@ pub(super) fn read(record: &mut Record, cdr: SwitchCdr<'_>) {
     let is_from_carrier = kind == LegKind::Pstn && !record.is_outbound();
     let (verstat, level) = if is_from_carrier { shaken::verification(variables) } else { ("", "") };
     let (verstat, attestation) = (verstat.to_owned(), level.to_owned());
-    record.facts = Some(Facts { kind, parent, user, extension, verstat, attestation });
+    record.facts = Some(Facts { kind, parent, user, extension, verstat, attestation, names: None });
     let offers = steps::offers(cdr, &record.uuid).take(OFFERS_MAX);
     let offers = offers.map(|(at_ms, user)| Event { user, ..event(EventKind::Offered, at_ms) });
     let mut events: Vec<_> = offers.chain(bridge(record, variables)).collect();
@@ -226,6 +230,12 @@ impl Record {
 
     pub(crate) fn has_event(&self, kind: EventKind) -> bool {
         self.events_of(kind).next().is_some()
+    }
+
+    /// The user whose forward has dialed this leg. The collector notes that before any other event.
+    pub(crate) fn forwarder(&self) -> Option<&str> {
+        let offer = self.events.first().filter(|event| event.kind == EventKind::Offered)?;
+        Some(&offer.user)
     }
 
     /// The other legs of its call that it names.

@@ -24,6 +24,7 @@ mod lag;
 mod lost;
 mod media;
 mod messages;
+mod names;
 #[cfg(feature = "planted")]
 mod planted;
 mod queue_visits;
@@ -56,6 +57,7 @@ use fipple_store::journal::{Key, Log, News, Search};
 use fipple_store::retention::Retention;
 use lost::Lost;
 pub use media::{AudioFault, Media};
+pub use names::{Extension, Names};
 pub use record::Record;
 use serde_json::Value;
 pub use shown::{CallRecord, Cdr};
@@ -136,6 +138,16 @@ pub(crate) trait Numbers: Send + Sync {
 
     /// One of an account's documents as it is now.
     async fn document(&self, _account: &str, _id: &str) -> Option<fipple_model::Fields> {
+        None
+    }
+
+    /// The callflow that has a number now.
+    async fn callflow_at(&self, _account: &str, _number: &str) -> Option<fipple_model::Fields> {
+        None
+    }
+
+    /// The name that an account's contacts have for a PSTN number.
+    async fn contact_name(&self, _account: &str, _number: &str) -> Option<String> {
         None
     }
 

@@ -1,12 +1,10 @@
 //! A leg's waits in queues, as `fipple_queue.lua` notes them.
 
-use fipple_model::{CdrVariables, Document, Queue};
+use fipple_model::{CdrVariables, Queue};
 
 use super::facts::{Event, EventKind};
+use super::names::name_of;
 use super::{Numbers, Record};
-
-/// A callflow that loops has dozens of waits, and its record has to fit into the log.
-const NAME_CHARS_MAX: usize = 80;
 
 /// The variable has a word for each wait: `queue:entered[:left:outcome[:agent:leg]]`, with times in
 /// Unix milliseconds. An attended transfer copies variables, so its name ends like the leg's UUID.
@@ -33,18 +31,17 @@ fn callback(variables: CdrVariables<'_>, account: &str) -> Option<Event> {
 
 /// Copies what reports need from the configuration, so that later changes leave them as they are.
 pub(super) async fn keep_settings(record: &mut Record, accounts: &dyn Numbers) {
-    let name = |it: Document<'_>| it.display_name().chars().take(NAME_CHARS_MAX).collect();
     for event in record.events.iter_mut().filter(|event| !event.queue.is_empty()) {
         if matches!(event.kind, EventKind::Queued | EventKind::CalledBack)
             && let Some(queue) = accounts.document(&record.account, &event.queue).await
         {
-            event.queue_name = name(Document(&queue));
+            event.queue_name = name_of(&queue);
             event.service_level_seconds = Some(Queue(&queue).service_level_seconds());
         }
         if !event.user.is_empty()
             && let Some(agent) = accounts.document(&record.account, &event.user).await
         {
-            event.agent_name = name(Document(&agent));
+            event.agent_name = name_of(&agent);
         }
     }
 }

@@ -12,6 +12,7 @@ use serde_json::{Map, Value};
 use super::charges::Level;
 use super::facts::{Event, Facts};
 use super::media::{AudioFault, Media};
+use super::names::Names;
 use super::taxes::Tax;
 
 /// The longest text in a record, in bytes. Callers choose their names, and this is what fipple
@@ -302,7 +303,10 @@ impl Record {
             &mut self.source,
             &mut self.node,
         ];
-        let facts = self.facts.iter_mut().flat_map(|it| [&mut it.parent, &mut it.user]);
+        let facts = self.facts.iter_mut().flat_map(|it| {
+            let names = it.names.iter_mut().flat_map(Names::texts_mut);
+            names.chain([&mut it.parent, &mut it.user])
+        });
         let events = self.events.iter_mut().flat_map(|it| {
             [&mut it.leg, &mut it.user, &mut it.queue, &mut it.queue_name, &mut it.agent_name]
         });

@@ -4,6 +4,7 @@
 //! The owner adds a [`Note`] to each step of a callflow, and `fipple_fence.lua` a variable for each
 //! new owner.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::iter::once;
 
@@ -33,6 +34,9 @@ const NOBODY: &str = "-";
 
 /// The callflow module that rings a user.
 pub(crate) const USER: &str = "user";
+
+/// Stands for a module in the note of the step that rejects a blacklisted caller.
+pub(crate) const BLOCKED: &str = "blacklist";
 
 /// How many steps of a leg are kept, half from its start and half from its end: some 20 KB.
 const STEPS_MAX: usize = 200;
@@ -186,6 +190,15 @@ pub(super) fn offers(
         Step::Module { module, document } if module == USER => Some((at_ms, document)),
         _ => None,
     })
+}
+
+/// The IDs of the documents that a leg's steps name.
+pub(super) fn documents(cdr: SwitchCdr<'_>, uuid: &str) -> BTreeSet<String> {
+    let named = read(cdr, uuid).into_iter().filter_map(|(_, step)| match step {
+        Step::Module { document, .. } => Some(document),
+        _ => None,
+    });
+    named.collect()
 }
 
 fn read(cdr: SwitchCdr<'_>, uuid: &str) -> Steps {

@@ -8,13 +8,14 @@
 use fipple_store::journal::Term;
 
 use super::media::AudioFault;
+use super::names::Names;
 use super::record::Record;
 
 /// How many last digits of a number are indexed: as many as people remember.
 const LAST_DIGITS: usize = 8;
 
 /// How many parts of names one record has in the index.
-const NAME_PARTS_MAX: usize = 8;
+const NAME_PARTS_MAX: usize = 24;
 
 /// What people type of a number, without the signs between the digits.
 fn digits(number: &str) -> String {
@@ -68,8 +69,10 @@ fn of_record(record: &Record) -> Vec<String> {
     let queues = record.events.iter().map(|event| &event.queue).chain([&record.queue]);
     let queues: std::collections::BTreeSet<_> = queues.filter(|id| !id.is_empty()).collect();
     words.extend(queues.into_iter().map(|id| format!("q{id}")));
-    let names = [&record.caller_id_name, &record.callee_id_name].map(|name| parts(name));
-    let mut names: Vec<_> = names.into_iter().flatten().take(NAME_PARTS_MAX).collect();
+    let names = [&record.caller_id_name, &record.callee_id_name].into_iter();
+    let names = names.chain(record.events.iter().map(|event| &event.queue_name));
+    let names = names.chain(record.names().into_iter().flat_map(Names::all));
+    let mut names: Vec<_> = names.flat_map(|name| parts(name)).take(NAME_PARTS_MAX).collect();
     names.sort_unstable();
     names.dedup();
     words.extend(names.into_iter().map(|name| format!("w{name}")));

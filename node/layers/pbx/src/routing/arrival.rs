@@ -20,6 +20,7 @@ use crate::carriers::refusals::{Reason, Refused};
 use crate::carriers::senders::{Proof, Sender};
 use crate::carriers::{DID_VARIABLE, caller_forms};
 use crate::emergency_callback::CALLBACK_VARIABLE;
+use crate::records::steps::{BLOCKED, NOTE_VARIABLE, Note};
 
 /// How long a node that has just started does not take a number for unallocated: it may not have
 /// all documents yet.
@@ -71,7 +72,11 @@ impl Router {
             .await?
         else {
             let mut steps = hang_up(&Cursor::start("blocked", route), "CALL_REJECTED");
-            steps[0].extras.variables.push(("fipple_account".to_owned(), account.id));
+            let note = Note { module: BLOCKED.to_owned(), ..Note::default() };
+            steps[0].extras.variables = vec![
+                ("fipple_account".to_owned(), account.id),
+                (NOTE_VARIABLE.to_owned(), note.to_string()),
+            ];
             return Ok(Entry::Steps(steps));
         };
         if let (Rule::Nothing, Some(sender)) = (&selection.rule, &sender) {

@@ -4,7 +4,7 @@ use fipple_base::Error;
 use fipple_callflow::engine::{Account, Fields, Route};
 use fipple_callflow::{switches_rule, user_of};
 use fipple_control::calls::AccountCall;
-use fipple_model::{Callflow, FeatureKey, Step};
+use fipple_model::{Callflow, Device, FeatureKey, Step};
 use fipple_protocol::call::Origin;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::selection::{Rule, Selection};
 use super::{Lamp, Router};
 use crate::desk_phones::{Extensions, Facility};
+use crate::directory::device_of_registration;
 
 impl Router {
     /// What a key for a parking slot, a conference or a queue reaches.
@@ -81,6 +82,30 @@ impl Router {
         };
         let flow = flow.unwrap_or_else(|| step("response", json!({ "code": 603 })));
         self.key_selection(account, value, flow).await
+    }
+
+    /// What a phone's message key reaches if it dials the address in its MWI notifications: the
+    /// name of its registration, or the SIP username to which it has subscribed.
+    pub(super) async fn mailbox_selection(
+        &self,
+        call: &AccountCall<'_>,
+        account: &Account,
+        route: &Route,
+    ) -> Result<Option<Selection>, Error> {
+        let Origin { device, actor, .. } = &call.origin;
+        let dialed = route.number.as_str();
+        let is_name = dialed.contains(|it: char| it.is_ascii_alphabetic());
+        if !is_name || device.is_empty() || !actor.is_empty() || route.hops > 0 {
+            return Ok(None);
+        }
+        let phone = self.keys.document(account, "device", device).await?.unwrap_or_default();
+        let is_own = device_of_registration(dialed) == Some((&account.id, device))
+            || Device::new(device, &phone).sip_username() == Some(dialed);
+        if !is_own || self.select(account, dialed, false).await?.is_some() {
+            return Ok(None);
+        }
+        let flow = json!({ "module": "voicemail", "data": { "action": "check" } });
+        self.key_selection(account, dialed, flow).await
     }
 
     /// The whole callflow of the rule's star code. Employees can program their own keys, so a key

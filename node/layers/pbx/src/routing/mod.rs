@@ -8,6 +8,7 @@
 
 mod arrival;
 mod blacklists;
+mod consultation;
 mod did;
 mod dry_run;
 mod expiry;
@@ -50,7 +51,7 @@ use fipple_callflow::{PREFIX, Routing, is_url, menu_choice, texts_after, user_of
 use fipple_cluster::net::{Host, Locked};
 use fipple_control::calls::{AccountCall, Callflows};
 use fipple_crdt::Error::{Storage, WritesRefused};
-use fipple_model::{Device, Party};
+use fipple_model::{Device, EndpointKind, Party};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::inert::{Inert, plain_name, plain_value};
@@ -180,6 +181,9 @@ impl Router {
         if is_trusted && let Some(key) = self.feature_selection(call, account, &route).await? {
             return self.start(call, key, route).await;
         }
+        if let Some(mailbox) = Box::pin(self.mailbox_selection(call, account, &route)).await? {
+            return self.start(call, mailbox, route).await;
+        }
         let selection = self.selection(account, &route.number, is_trusted).await?;
         self.start(call, selection, route).await
     }
@@ -228,9 +232,15 @@ impl Router {
     async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
         let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
         let mut outcome = outcome.unwrap_or_default();
-        let ((mut program, mut cursor), mut variables) = match &call.place {
-            Some(place) => (self.resume(call, &place.cursor).await?, Vec::new()),
-            None => {
+        let inherited = self.inherited(call).await?;
+        let mut is_inherited = inherited.is_some();
+        let ((mut program, mut cursor), mut variables) = match (&call.place, inherited) {
+            (Some(place), _) => (self.resume(call, &place.cursor).await?, Vec::new()),
+            (None, Some((position, last))) => {
+                outcome = last;
+                (position, vec![(consultation::INHERITED.to_owned(), String::new())])
+            }
+            (None, None) => {
                 let (route, cleared) = placing::first_route(call).await?;
                 let Origin { account, device, actor, .. } = &call.origin;
                 // A transferred caller has already talked to somebody in the account.
@@ -246,12 +256,20 @@ impl Router {
                 }
             }
         };
-        let mut result = result_of(&program, &cursor, &outcome);
+        let mut result =
+            if is_inherited { Note::default() } else { result_of(&program, &cursor, &outcome) };
         let mut facts = self.facts(call, &program, &cursor).await?;
         let mut is_pivots = false;
         for _ in 0..LOOKS_MAX {
-            let decision = decide(&program, &cursor, &outcome, &facts);
-            let Some((Decision { writes, then, passed }, verdicts)) = decision else { break };
+            let Some((decision, verdicts)) = decide(&program, &cursor, &outcome, &facts) else {
+                break;
+            };
+            if is_inherited && consultation::continues_step(&decision, &cursor) {
+                cursor.memory.clear();
+                is_inherited = false;
+                continue;
+            }
+            let Decision { writes, then, passed } = decision;
             if !matches!(then, Then::Look(_)) {
                 result.remarks.extend(self.skipped(&program, passed).await);
             }
@@ -590,16 +608,20 @@ fn for_switch(
     // After a skipped last step, the hangup has that step's position.
     let at = program.nodes.get(cursor.node as usize);
     let note = match at.filter(|at| name != "hangup" || !skipped::is_among(&result.remarks, at)) {
-        Some(at) => {
-            // A URL can have a password or a token, and employees read timelines.
-            let document = if is_url(at.id()) { "" } else { at.id() };
-            Note { module: at.module.clone(), document: document.to_owned(), ..result }
-        }
+        Some(at) => Note { module: at.module.clone(), document: named_by(at).to_owned(), ..result },
         None => result,
     };
     variables.push((NOTE_VARIABLE.to_owned(), note.to_string()));
     let extras = StepExtras { cursor: cursor.to_string(), variables };
     DecidedStep { application: name, argument, extras }
+}
+
+/// The document after which a step is called in timelines and searches.
+fn named_by(step: &Node) -> &str {
+    let mut members = step.settings().endpoints();
+    let group = members.find(|member| member.kind_in_step() == EndpointKind::Group);
+    // A URL can have a password or a token, and employees read timelines.
+    group.map_or(if is_url(step.id()) { "" } else { step.id() }, |group| group.id())
 }
 
 /// What the story of a call says about the result of its last step.

@@ -118,6 +118,15 @@ impl Numbers for Router {
         Some(self.documents.get(&database_of(account), id).await.ok()??.fields())
     }
 
+    async fn callflow_at(&self, account: &str, number: &str) -> Option<fipple_model::Fields> {
+        Some(self.documents.holder(&database_of(account), "number", number).await.ok()??.fields())
+    }
+
+    async fn contact_name(&self, account: &str, number: &str) -> Option<String> {
+        let account = self.account(account).await.ok()?;
+        Box::pin(self.caller_names.of(&self.documents, &account, number)).await
+    }
+
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {
         let announcement = |leg: Ended| {
             let Ended { account, uuid, call, switch, event } = leg;

@@ -21,6 +21,7 @@ use fipple_store::documents::{Documents, database_of};
 use fipple_store::journal::{Kind, Log};
 
 use crate::history::Call;
+use crate::records::Record;
 use crate::records::steps::{self, Step, Steps};
 
 /// For how many legs of a call the steps are read: each takes a search of all nodes.
@@ -59,14 +60,17 @@ impl Stories<'_> {
         let members = self.cluster.members().borrow().clone();
         let nodes = members.all.values().map(|member| (member.id.to_string(), member.name.clone()));
         let mut names: Names = nodes.collect();
+        let kept = call.legs.iter().filter_map(Record::names);
+        names.extend(kept.flat_map(|kept| kept.documents.clone()));
         let documents = steps.values().flatten().filter_map(|(_, step)| match step {
             Step::Module { document, .. } => Some(document),
             _ => None,
         });
         let devices = call.legs.iter().map(|leg| &leg.device);
         let database = database_of(&call.first().account);
-        for id in documents.chain(devices).filter(|id| !id.is_empty()).collect::<BTreeSet<_>>() {
-            // What was deleted since has no name.
+        let is_unnamed = |id: &&String| !id.is_empty() && !names.contains_key(*id);
+        // CDRs of earlier releases have no names, so what was deleted since stays without one.
+        for id in documents.chain(devices).filter(is_unnamed).collect::<BTreeSet<_>>() {
             let Ok(Some(entry)) = self.documents.get(&database, id).await else { continue };
             let name = Document(&entry.fields()).display_name();
             names.extend((!name.is_empty()).then(|| (id.clone(), name)));

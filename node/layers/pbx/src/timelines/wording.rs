@@ -4,7 +4,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 
 use crate::records::Record;
-use crate::records::steps::Skip;
+use crate::records::steps::{BLOCKED, Skip};
 
 /// Somebody's name and number, as far as they are known and differ.
 pub(super) fn party(name: &str, number: &str) -> Message {
@@ -39,6 +39,7 @@ pub(super) fn module(module: &str, name: Option<&String>) -> Option<Message> {
         "play" => (name.map(|it| message!("the announcement {0}", it)), "an announcement"),
         "park" => (name.map(|it| message!("the parking place {0}", it)), "a parking place"),
         "stream" => (None, "a program"),
+        BLOCKED => return Some("The caller is blocked".into()),
         "listen" => return Some("An application starts listening".into()),
         "acdc_member" => (name.map(|it| message!("the queue {0}", it)), "a queue"),
         "resources" | "offnet" => (name.map(|it| message!("the carrier {0}", it)), "a carrier"),

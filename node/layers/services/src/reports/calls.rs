@@ -6,18 +6,17 @@ use std::collections::BTreeSet;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Callflow, Device, Party, no_fields};
+use fipple_model::{Callflow, Device};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{self, History, Query};
+use fipple_pbx::records::Extension;
 use fipple_protocol::NodeId;
-use fipple_rest::console::CallsToday;
 use fipple_store::documents::database_of;
-use fipple_store::journal::PAGE_MAX;
 
+use super::counts;
 use super::legs::{Call, live_calls};
 use super::spreadsheet::Spreadsheet;
 use crate::runtime::accounts::documents::timezone;
-use crate::runtime::accounts::period::Period;
 use crate::runtime::accounts::reach::Reach;
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::calls::history::query_of;
@@ -34,9 +33,6 @@ const ALL: &str = "/v2/accounts/{account_id}/calls";
 
 /// The most calls on a page. Each needs the documents of its parties.
 const PAGE_CALLS: u32 = 100;
-
-/// How many pages the chart of a day reads. Home asks for it every minute.
-const TODAY_PAGES_MAX: usize = 10;
 
 pub(super) fn routes() -> Vec<Route> {
     let get = Method::GET;
@@ -62,11 +58,22 @@ pub(super) fn routes() -> Vec<Route> {
             get.clone(),
             &format!("{ALL}/today"),
             AccountUser,
-            today,
+            counts::today,
             "Count today's calls by hour",
         )
         .does(Action::ReadCalls)
         .returns(Data("CallsToday"))
+        .also_for(BOTH_ROLES),
+        account_route(
+            get.clone(),
+            &format!("{ALL}/totals"),
+            AccountUser,
+            counts::totals,
+            "Count the calls that have ended",
+        )
+        .does(Action::ReadCalls)
+        .parameters(&["RecordText", "RecordUser", "RecordMissed", "CreatedFrom"])
+        .returns(Data("CallTotals"))
         .also_for(BOTH_ROLES),
         account_route(
             get,
@@ -103,29 +110,8 @@ async fn entries(
     query: &Query,
     calls: &[history::Call],
 ) -> Result<Vec<Call>, Failure> {
-    named(request, calls.iter().filter_map(|call| Call::of(call, &query.owners)).collect()).await
-}
-
-/// `GET /v2/accounts/{account_id}/calls/today`
-async fn today(request: AccountRequest) -> Result<Response, Failure> {
-    let (period, mut query) = (Period::today(&request).await?, query_of(&request).await?);
-    (query.search.since_ms, query.search.limit) = (period.times.start, PAGE_MAX);
-    let (mut answered, mut missed, mut is_complete) = ([0_u32; 24], [0_u32; 24], true);
-    for pages in 1..=TODAY_PAGES_MAX {
-        let page = History(&request.state.records).calls(&query).await?;
-        for call in page.records.iter().filter_map(|call| Call::of(call, &query.owners)) {
-            let started_at_ms = call.legs.first().map_or(0, |caller| caller.started_at_ms);
-            let hour = period.local(started_at_ms.max(period.times.start)).hour().unsigned_abs();
-            let counts = if call.result() == "answered" { &mut answered } else { &mut missed };
-            counts[usize::from(hour)] += 1;
-        }
-        is_complete &=
-            page.unanswered.is_empty() && (page.next.is_none() || pages < TODAY_PAGES_MAX);
-        let Some(next) = page.next else { break };
-        query = query.after(next);
-    }
-    let counts = CallsToday { answered, unanswered: missed, is_complete };
-    Ok(Success::ok(&counts)?.into_response())
+    let entry = |call| Call::of(call, query.user.as_deref(), &query.owners);
+    named(request, calls.iter().filter_map(entry).collect()).await
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}`
@@ -170,7 +156,8 @@ pub async fn calls_up(request: &AccountRequest) -> Result<(Vec<Call>, Vec<NodeId
     Ok((named(request, calls).await?, listing.unanswered))
 }
 
-/// Gives calls the names that the account has for their parties.
+/// Gives today's names to the calls that have none of their own: those that are up, and those of
+/// earlier releases.
 async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Call>, Failure> {
     let (documents, database) = (&request.state.documents, database_of(request.account()));
     // What was deleted since keeps the name in the record.
@@ -179,23 +166,24 @@ async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Cal
         entry.map(|entry| entry.fields())
     };
     for call in &mut calls {
-        for leg in &mut call.legs {
+        for leg in call.legs.iter_mut().filter(|leg| !leg.has_names) {
             let Some(device) = read(&leg.device_id).await else { continue };
-            let device = Device::new("", &device);
             if !leg.has_facts {
-                leg.user_id = device.user_id().unwrap_or_default().to_owned();
+                leg.user_id = Device::new("", &device).user_id().unwrap_or_default().to_owned();
             }
             let user = read(&leg.user_id).await;
-            if user.is_none() && !leg.user_id.is_empty() {
-                continue;
+            if user.is_some() || leg.user_id.is_empty() {
+                Extension { name: leg.name, number: leg.number } =
+                    Extension::of(&device, user.as_ref());
             }
-            let party = Party::of(device.fields, user.as_ref(), no_fields());
-            leg.number = party.presence_id().or(device.sip_username()).unwrap_or("").to_owned();
-            leg.name = party.display_name();
         }
-        let callflow = documents.holder(&database, "number", &call.dialled).await?;
-        let name = callflow.map(|entry| Callflow(&entry.fields()).name().to_owned());
-        call.dialled_name = name.unwrap_or_default();
+        if !call.has_names
+            && let Some(entry) = documents.holder(&database, "number", &call.dialled).await?
+            && let fields = entry.fields()
+            && Callflow(&fields).user_id().is_none_or(|user| call.may_be_for(user))
+        {
+            Callflow(&fields).name().clone_into(&mut call.dialled_name);
+        }
     }
     Ok(calls)
 }

@@ -2,19 +2,30 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_pbx::history::{self, Outcome, Owners, assemble, user_of};
+use fipple_pbx::history::{self, Outcome, Owners, Tally, UserOutcome, assemble, user_of};
 use fipple_pbx::records::Record;
 use fipple_protocol::peer::ChannelInfo;
 use fipple_rates::Money;
 use serde::Serialize;
 
 #[cfg(test)]
-const OUTCOMES: [Option<&str>; 6] = [
+const OUTCOMES: [Option<&str>; 8] = [
     Some("answered"),
     Some("self_service"),
     Some("voicemail"),
+    Some("callback"),
+    Some("blocked"),
     Some("abandoned"),
     Some("failed"),
+    None,
+];
+#[cfg(test)]
+const RESULTS: [Option<&str>; 6] = [
+    Some("answered"),
+    Some("missed"),
+    Some("not_answered"),
+    Some("callback"),
+    Some("blocked"),
     None,
 ];
 #[cfg(test)]
@@ -67,6 +78,9 @@ pub struct Leg {
     /// Whether `user_id` is who used the phone at that time, and not its present owner.
     #[serde(skip)]
     pub(super) has_facts: bool,
+    /// Whether `name` and `number` are those that its phone had at that time.
+    #[serde(skip)]
+    pub(super) has_names: bool,
 }
 
 /// A call, with the names of its parties.
@@ -79,11 +93,21 @@ pub struct Call {
     pub(super) aliases: BTreeSet<String>,
     /// The number that the caller has dialed.
     pub(super) dialled: String,
-    /// The name of the callflow with that number.
+    /// The name of the callflow that had that number.
     pub(super) dialled_name: String,
+    /// Whether its CDRs have that name.
+    #[serde(skip)]
+    pub(super) has_names: bool,
     /// Null while it is up.
     #[cfg_attr(test, schemars(with = "Option<String>", extend("enum" = OUTCOMES)))]
     pub(super) outcome: Option<Outcome>,
+    /// How it counts in this list: for the office, or for the list's user. Null while it is up.
+    #[cfg_attr(test, schemars(with = "Option<String>", extend("enum" = RESULTS)))]
+    pub(super) result: Option<Tally>,
+    /// What it was for each user, by ID: `placed`, `answered`, `forwarded`, `answered_elsewhere`,
+    /// `missed` or `callback`.
+    #[cfg_attr(test, schemars(with = "BTreeMap<String, String>"))]
+    pub(super) user_outcomes: BTreeMap<String, UserOutcome>,
     pub(super) is_missed: bool,
     /// The IDs of the users who have missed it.
     pub(super) missed_by: Vec<String>,
@@ -100,7 +124,9 @@ pub struct Call {
 
 impl Leg {
     fn of(record: &Record, call: &history::Call, owners: &Owners) -> Self {
-        let (name, number) = (record.party().0, record.party_number());
+        let kept = record.names().and_then(|names| names.party.as_ref());
+        let name = kept.map_or(record.party().0, |party| &party.name);
+        let number = kept.map_or(record.party_number(), |party| &party.number);
         let facts = record.facts.clone().unwrap_or_default();
         let leg = Self {
             id: record.uuid.clone(),
@@ -119,6 +145,7 @@ impl Leg {
             attestation: Some(facts.attestation).filter(|it| !it.is_empty()),
             application: None,
             has_facts: record.facts.is_some(),
+            has_names: kept.is_some(),
         };
         if call.application().is_none_or(|it| it.uuid != record.uuid) {
             return leg;
@@ -131,16 +158,16 @@ impl Leg {
 }
 
 impl Call {
-    pub(super) fn result(&self) -> &'static str {
-        match self.outcome {
-            _ if self.is_missed => "missed",
-            Some(history::Outcome::Abandoned | history::Outcome::Failed) => "not answered",
-            _ => "answered",
-        }
+    /// False if it has ended without this user, who may have got its number later.
+    pub(super) fn may_be_for(&self, user: &str) -> bool {
+        self.outcome.is_none()
+            || self.user_outcomes.contains_key(user)
+            || self.legs.iter().any(|leg| leg.user_id == user)
     }
 
-    /// None if a queue or a quick call has only rung a phone, and nobody answered.
-    pub(super) fn of(call: &history::Call, owners: &Owners) -> Option<Self> {
+    /// As the list of `user`, or else the office's, has it. None if a queue or a quick call has
+    /// only rung a phone, and nobody answered.
+    pub(super) fn of(call: &history::Call, user: Option<&str>, owners: &Owners) -> Option<Self> {
         let first = call.first();
         if first.is_outbound() && first.answered_at_ms.is_none() && call.application().is_none() {
             return None;
@@ -150,12 +177,16 @@ impl Call {
         let parties = parties.filter(|(index, leg)| *index == 0 || !call.is_consultation(leg));
         let priced = call.legs.iter().filter_map(|leg| Some((leg.price?, leg.currency.clone())));
         let aliases = call.legs.iter().map(|leg| leg.call.clone()).filter(|id| id != call.id());
+        let outcomes = call.user_outcomes(owners).into_iter();
         Some(Self {
             id: call.id().to_owned(),
             aliases: aliases.collect(),
             dialled: call.dialed().to_owned(),
-            dialled_name: String::new(),
+            dialled_name: call.dialed_name().unwrap_or_default().to_owned(),
+            has_names: call.dialed_name().is_some(),
             outcome: Some(call.outcome()),
+            result: Some(call.tally(user, owners)),
+            user_outcomes: outcomes.map(|(user, outcome)| (user.to_owned(), outcome)).collect(),
             is_missed: call.is_missed(),
             missed_by: call.missed_by(owners).into_iter().map(str::to_owned).collect(),
             is_partial: !call.missing.is_empty(),
@@ -206,7 +237,7 @@ pub(super) fn live_calls(channels: &[ChannelInfo], now_ms: u64) -> Vec<Call> {
         }
         Call { id, dialled, legs, ..Call::default() }
     };
-    calls.filter_map(|call| Call::of(call, &Owners::new())).map(live).collect()
+    calls.filter_map(|call| Call::of(call, None, &Owners::new())).map(live).collect()
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 
 use axum::response::Response;
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
+use fipple_pbx::history::Tally;
 use fipple_pbx::records::csv::{BYTE_ORDER_MARK, cell};
 use serde_json::Value;
 
@@ -66,7 +67,7 @@ impl Spreadsheet {
             text(&call.dialled_name),
             text(&call.dialled),
             text(&names.join(" + ")),
-            call.result().to_owned(),
+            call.result.map_or("", in_words).to_owned(),
             (length_ms / 1_000).to_string(),
             (call.talk_ms / 1_000).to_string(),
             text(&call.id),
@@ -74,6 +75,16 @@ impl Spreadsheet {
             text(currency.unwrap_or_default()),
         ];
         cells.join(self.separator) + "\r\n"
+    }
+}
+
+fn in_words(result: Tally) -> &'static str {
+    match result {
+        Tally::Answered => "answered",
+        Tally::Missed => "missed",
+        Tally::NotAnswered => "not answered",
+        Tally::Callback => "callback",
+        Tally::Blocked => "blocked",
     }
 }
 
@@ -139,6 +150,7 @@ mod tests {
             id: "6f0e".into(),
             dialled: "+4930123456".into(),
             dialled_name: "Müller; Söhne".into(),
+            result: Some(Tally::Answered),
             talk_ms: 61_000,
             price: Some((Money(125_000), "EUR".into())),
             legs: vec![leg("=1+1", true), leg("Bob", false), leg("Ann", true)],

@@ -104,6 +104,9 @@ impl Line {
             Sort::Cdr => {
                 replace(line, &CDR_NUMBERS, ERASED);
                 replace(line, &CDR_DETAILS, "");
+                if let Some(Value::Object(facts)) = line.get_mut("facts") {
+                    facts.remove("names");
+                }
             }
             Sort::Entry(Kind::Booking) => replace(&mut line["content"], &["number"], ERASED),
             Sort::Entry(Kind::Pot) => {

@@ -189,8 +189,8 @@ async fn trunks_of(
     for route in &permit.routes {
         let is_down =
             site.is_some_and(|site| site.states.get(&route.gateway).is_none_or(|it| !it.is_up));
-        let mut trunk =
-            RouteTrunk { caller_id: route.caller_number.clone(), is_down, ..RouteTrunk::default() };
+        let caller_id = route.presented_number.clone().unwrap_or_default();
+        let mut trunk = RouteTrunk { caller_id, is_down, ..RouteTrunk::default() };
         if may_see(request, &route.owner).await {
             (trunk.name, trunk.gateway) = (Some(route.name.clone()), Some(route.gateway.clone()));
             (trunk.rule, trunk.dials) = (route.rule.clone(), Some(route.number.clone()));

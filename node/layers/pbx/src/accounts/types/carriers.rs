@@ -139,7 +139,7 @@ const FORMATTER: Kind = Kind::Object(&[
 ]);
 static FORMATTERS: Kind = Kind::Either(&[Kind::List(&FORMATTER), FORMATTER]);
 static STATUS: Kind = Kind::Integer { min: 300, max: 699 };
-static RESOURCE_FIELDS: [Field; 36] = [
+static RESOURCE_FIELDS: [Field; 37] = [
     name("The name of the carrier"),
     ENABLED,
     list("gateways", "Gateways", "The carrier's gateways", &GATEWAY).required(),
@@ -227,6 +227,12 @@ static RESOURCE_FIELDS: [Field; 36] = [
         "The number in P-Asserted-Identity, or `caller`",
         0,
         35,
+    ),
+    flag(
+        "pass_caller_id",
+        "Show the original caller on forwarded calls",
+        "Whether the identity header has a forwarded caller's number if From cannot. On for new \
+         trunks",
     ),
     word(
         "identity_header",
