@@ -60,7 +60,7 @@ export function stateOf(call) {
 export const lastDigits = (number) => number.replace(/[ ()/-]/g, "").slice(-8);
 
 /**
- * Callers who reached nobody, and with whom nobody has spoken since. By default, outside ones.
+ * Missed calls from callers with whom nobody has spoken since. By default, outside ones.
  * @param {Call[]} calls The latest first. @param {(caller: Leg) => boolean} [counts]
  * @returns {Call[]}
  */
@@ -69,9 +69,10 @@ export function notCalledBack(calls, counts = (caller) => !caller.device_id) {
   const [settled, waiting] = [new Set(), []];
   for (const call of calls) {
     const [caller] = call.legs;
-    if (call.is_missed && counts(caller) && !settled.has(digits(caller))) waiting.push(call);
-    if (call.is_missed) settled.add(digits(caller));
-    if (answeredLegs(call).length) call.legs.forEach((leg) => settled.add(digits(leg)));
+    const isMissed = call.result === "missed";
+    if (isMissed && counts(caller) && !settled.has(digits(caller))) waiting.push(call);
+    if (isMissed) settled.add(digits(caller));
+    else if (answeredLegs(call).length) call.legs.forEach((leg) => settled.add(digits(leg)));
   }
   return waiting;
 }

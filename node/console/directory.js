@@ -1,4 +1,5 @@
 // Whom the reader can call: colleagues with their presence, parked callers, and contacts.
+import { useSearched } from "./parts/searched.js";
 import { session } from "./session.js";
 import { oncePerAnswer, useData } from "./store.js";
 import { compare, t } from "./words.js";
@@ -30,8 +31,9 @@ const contactNumbers = oncePerAnswer((/** @type {Doc[]} */ all) =>
   ),
 );
 
-/** Each number of each contact. */
-export const useContacts = () => contactNumbers(useData(own("contacts?paginate=false"), 60)) ?? [];
+/** Each number of each contact, or in a long list of those that a text finds. */
+export const useContacts = (/** @type {string} */ text) =>
+  contactNumbers(useSearched({ path: own("contacts") }, { text }).rows) ?? [];
 
 /**
  * @returns {{ colleagues?: DirectoryEntry[], reader?: DirectoryEntry,

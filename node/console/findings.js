@@ -131,10 +131,10 @@ function ofPhones(people, states) {
 /**
  * The most urgent first.
  * @param {{ notices: Notice[], people?: Person[], states?: Map<string, PhoneState>,
- *   numbers: Record<string, { used_by?: string }>, switches?: Switch[], greetings: Doc[],
+ *   numbers: Record<string, { used_by?: string }>, switches?: Switch[], unrecorded: Doc[],
  *   mailboxes: Doc[] }} known
  */
-export function findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes }) {
+export function findingsOf({ notices, people, states, numbers, switches, unrecorded, mailboxes }) {
   const found = [...notices.map(ofNotice), ...(people && states ? ofPhones(people, states) : [])];
   if (switches?.length === 0) found.unshift(noSwitch());
   if (people?.length === 0 && states?.size === 0) {
@@ -155,8 +155,7 @@ export function findingsOf({ notices, people, states, numbers, switches, greetin
       button: { text: t`Choose what happens`, href: "/numbers" },
     });
   }
-  const unrecorded = greetings.filter(({ sound, path }) => !sound && !path);
-  for (const { id, name } of unrecorded.filter(({ media_source }) => media_source !== "tts")) {
+  for (const { id, name } of unrecorded) {
     found.push({
       key: id,
       tone: "warn",

@@ -8,6 +8,9 @@ let table;
 /** Without a table, numbers stay as they are. @param {Formats} [formats] */
 export const showNumbersIn = (formats) => void (table = formats);
 
+/** That of the office's country. */
+export const callingCode = () => table?.calling_code ?? "";
+
 /** @param {string} code A calling code. @param {string} digits Those after it. */
 function grouped(code, digits) {
   for (const [leading, groups, layout] of table?.formats[code] ?? []) {

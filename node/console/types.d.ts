@@ -110,6 +110,7 @@ interface Mention {
   id: string;
   name: string;
   needs_attention: boolean;
+  sends_email?: boolean;
 }
 
 interface PhoneSettings {
@@ -177,7 +178,10 @@ interface Call {
   dialled: string;
   dialled_name: string;
   outcome: string | null;
-  is_missed: boolean;
+  /** How it counts in its list. Null while it is up. */
+  result: "answered" | "missed" | "not_answered" | "callback" | "blocked" | null;
+  /** By the ID of the user. */
+  user_outcomes: Record<string, string>;
   talk_ms: number;
   legs: Leg[];
 }
@@ -473,6 +477,8 @@ interface Findable {
   terms?: string[];
   /** Added to its score. */
   weight?: number;
+  /** Whether it is listed only once something is typed, or on request. */
+  isRare?: boolean;
   /** What it is listed under while nothing is typed. */
   heading?: string;
 }

@@ -141,9 +141,18 @@ export async function tick(page, ...labels) {
   }
 }
 
+/** The pages that the navigation leaves out until they are in use. */
+const RARE_PAGES = "Customers,Rate decks,Charges,Statements,Credit,Uptime,Machines".split(",");
+
+export async function listAllPages(page) {
+  await visit(page, "More settings");
+  await page.getByLabel("List all pages").check();
+}
+
 /** Opens a page from the navigation, and then an entry of its list. */
 export async function visit(page, name, entry) {
   const link = page.locator(".side").getByRole("link", { name, exact: true, includeHidden: true });
+  if (RARE_PAGES.includes(name) && (await link.count()) === 0) await listAllPages(page);
   await link.waitFor({ state: "attached" });
   if (await link.isHidden()) await link.locator("xpath=../summary").click();
   await link.click();

@@ -125,9 +125,8 @@ browserTest("less common features", async ({ lab, open, step, context }) => {
 
   await step("a recording policy, which the hand-made form does not undo", async () => {
     await visit(page, "Settings");
-    await choose(await unfold("Advanced", "Call recording", "Inbound calls", "Outside calls"), {
-      Enabled: "Yes",
-    });
+    const exceptions = ["Call recording", "Exceptions", "Inbound calls", "Outside calls"];
+    await choose(await unfold("Advanced", ...exceptions), { Enabled: "Yes" });
     await fill(page, { "Missed calls before agent logout": "4" });
     await save();
     assert.equal(await page.getByLabel("Missed callers before an agent").inputValue(), "4");

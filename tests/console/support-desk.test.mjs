@@ -210,8 +210,8 @@ officeTest(DESK, async (it) => {
     await it.unfold("Advanced");
     await it.save({ "Replaces the prompt": "call-recorded" });
     await visit(page, "Settings");
-    const policy = await it.unfold("Advanced", "Call recording", "Inbound calls", "Outside calls");
-    await choose(policy, { Enabled: "Yes", "Announce the recording": "Yes" });
+    await choose(page, { "Record calls": "Inbound outside calls" });
+    await page.getByLabel("Tell callers that they are recorded").check();
     await it.save();
     await visit(page, "Star codes");
     await it.unfold("In-call feature codes", "Digits after *");

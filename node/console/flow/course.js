@@ -2,7 +2,7 @@
 import { formatNumber } from "../phone-numbers.js";
 import { capital, t } from "../words.js";
 import { key } from "./edit.js";
-import { armsOf, kindOf } from "./steps.js";
+import { armAt, armsOf, kindOf } from "./steps.js";
 
 /**
  * `applying` has the time rules that apply, and `keys` the branch that the call takes at each
@@ -38,7 +38,7 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
       branch = "failed";
       say(kind.unplayable);
     } else if (kind.id === "hours") {
-      branch = arms.find(({ rule }) => applying.includes(rule))?.branch ?? "_";
+      branch = armAt(arms, applying)?.branch ?? "_";
     } else if (kind.id === "menu") {
       const digits = arms.map((arm) => arm.branch).filter((one) => /^[\d*#]/.test(one));
       const options = digits.map((one) => [one, t`and presses ${one}`]);
@@ -78,4 +78,18 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
     forks,
     sentence: `${capital(formatNumber(parts.join(" → ")) || t`the call ends`)}.`,
   };
+}
+
+/**
+ * The time rules that decide calls through a flow now. An earlier rule overrides those after it.
+ * @param {Step | undefined} step @param {Things} things @param {string[]} applying
+ * @returns {string[]}
+ */
+export function decidingRules(step, things, applying) {
+  if (!step) return [];
+  const { children = {} } = step;
+  const onward = (/** @type {Step} */ next) => decidingRules(next, things, applying);
+  if (kindOf(step).id !== "hours") return Object.values(children).flatMap(onward);
+  const { rule, branch = "_" } = armAt(armsOf(step, things) ?? [], applying) ?? {};
+  return [...(rule ? [rule] : []), ...onward(children[branch] ?? children._)];
 }

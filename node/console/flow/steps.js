@@ -12,6 +12,11 @@ export const KEYS = [..."123456789*0#"];
 /** How long phones ring unless a step says otherwise, in seconds. */
 export const RINGING_S = 20;
 
+/** The modules that an office needs. The picker opens with these. */
+const USUAL =
+  `ring_group acdc_member resources voicemail receive_fax play conference record_call menu
+  temporal_route callflow hangup`.split(/\s+/);
+
 /** How many names a step lists. */
 const NAMED_MAX = 3;
 
@@ -72,6 +77,10 @@ export function rulesIn({ data, children = {} }) {
   const named = Object.keys(children).filter((branch) => !["_", "rule_set"].includes(branch));
   return [...new Set([...(data.rules ?? []), ...named])];
 }
+
+/** The arm that a time condition takes, if any rule applies. */
+export const armAt = (/** @type {Arm[]} */ arms, /** @type {string[]} */ applying) =>
+  arms.find(({ rule }) => applying.includes(rule ?? ""));
 
 /** The ID of a menu's greeting. `menu` has what is not saved yet. @returns {string | undefined} */
 export const greetingOf = (/** @type {Step} */ step, /** @type {Things} */ things) =>
@@ -342,7 +351,8 @@ export function palette() {
     const kind = { ...generatedKind({ module, data: {} }), ...own };
     const terms =
       kind.name === translated(title) ? [title, ...(SYNONYMS[title]?.split(", ") ?? [])] : [];
-    return { ...kind, terms, category, heading: translated(category), hint: kind.about };
+    const isRare = !USUAL.includes(module);
+    return { ...kind, terms, category, isRare, heading: translated(category), hint: kind.about };
   };
   const all = [
     ...[...new Set([...common.keys(), ...modules()])].map((one) => entry(one, common.get(one))),

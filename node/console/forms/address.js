@@ -1,6 +1,6 @@
 // The dispatchable address of a site or a phone.
 import { ask } from "../api.js";
-import { pathOf } from "../documents.js";
+import { pathOf, useDocuments } from "../documents.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { account } from "../session.js";
@@ -21,10 +21,18 @@ const addressIn = (values) => ({
   callback_number: values.callback_number?.replace(/\(0\)|[^+\d]/g, "") || null,
 });
 
+/** Whether a number leads to a menu, a group or the like, and not to one person. */
+function useIsShared(/** @type {string} */ number) {
+  const callflow = useDocuments("callflows")?.find(({ numbers }) => numbers?.includes(number));
+  return Boolean(callflow) && !["user", "device"].includes(callflow?.flow?.module);
+}
+
 /** @param {{ address: Address, isComplete?: boolean }} properties */
 function AddressFields({ address, isComplete = true }) {
   const field = (/** @type {string} */ name, /** @type {string} */ label, required = false) =>
     html`<${Field} name=${name} label=${label} initial=${address[name]} required=${required} />`;
+  const [number, setNumber] = useState(address.callback_number ?? "");
+  const isShared = useIsShared(number.replace(/\(0\)|[^+\d]/g, ""));
   const hint = isComplete
     ? t`Dispatchers see this number, and the address that your carrier has registered for it.`
     : t`Leave it empty to use the site’s number.`;
@@ -40,7 +48,13 @@ function AddressFields({ address, isComplete = true }) {
       </div>`
     }
     <${Field} name="callback_number" type="tel" label=${t`Callback number`} hint=${hint}
-      initial=${address.callback_number} required=${isComplete} placeholder="+1 312 555 0100" />`;
+      initial=${address.callback_number} required=${isComplete} placeholder="+1 312 555 0100"
+      onInput=${(/** @type {Changed} */ { target }) => setNumber(target.value)} />
+    ${
+      isShared &&
+      html`<p class="hint" role="status"><strong>${t`Customers call this number too. For an hour
+        after an emergency call, it first rings the phone that made that call.`}</strong></p>`
+    }`;
 }
 
 /**

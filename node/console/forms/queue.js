@@ -7,6 +7,7 @@ import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { html, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
+import { useOwnExtension } from "./own-extension.js";
 
 /** The agents of a queue. @param {Doc[]} users @param {Doc} [queue] */
 export const agentsOf = (users, queue) =>
@@ -25,7 +26,8 @@ export function QueueForm({ document: queue, saved, beside }) {
   const [chosenOrder, setOrder] = useState(queue?.agent_order ?? []);
   const [hasTier, setTier] = useState(queue?.second_tier?.agents?.length > 0);
   const [digit, setDigit] = useState(queue?.breakout?.dtmf ?? "");
-  if (!people || !users) return html`<${Waiting} />`;
+  const { field, saveExtension, isReady } = useOwnExtension("queues", queue);
+  if (!people || !users || !isReady) return html`<${Waiting} />`;
   const roster = agentsOf(users, queue);
   const tier = roster.filter((one) => queue?.second_tier?.agents?.includes(one));
   const digits = [["", t`No callbacks`], ...[..."1234567890"].map((one) => [one, one])];
@@ -54,6 +56,7 @@ export function QueueForm({ document: queue, saved, beside }) {
     const [attempts, retry_delay] = [values.attempts, values.retry_delay].map(Number);
     return {
       name: values.name,
+      extension: values.extension,
       strategy: values.strategy,
       agent_order: chosenOrder,
       permanent_agents: values.permanent_agents,
@@ -78,19 +81,22 @@ export function QueueForm({ document: queue, saved, beside }) {
       agents: ids.filter((one) => values[one] || second.includes(one)),
     };
   };
-  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ { agents, ...changes }) => {
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ edited) => {
+    const { agents, extension, ...changes } = edited;
     if (fields(values).second_tier?.agents.length === 0)
       throw new Error(t`Choose who is in the second tier.`);
     if (changes.agent_order || changes.strategy) changes.agent_order = order;
     const written = await save("queues", id.current, changes);
     id.current = written.id;
     if (agents) await ask("POST", `${pathOf("queues", written.id)}/roster`, agents);
+    await saveExtension(written, extension);
     saved(written);
   };
   return html`
     <${Form} submit=${submit} fields=${fields} isNew=${!queue}
       button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${queue?.name} required first=${!queue} />
+      ${field}
       <${PeopleFields} legend=${t`Agents`} people=${people}
         chosen=${roster.filter((one) => !tier.includes(one))} />
       <p class="hint">${t`Agents dial *20 to take calls, and *21 to stop.`}</p>

@@ -1,5 +1,5 @@
 // The reader's latest calls, each from their own point of view.
-import { answeredLegs, calledOf, formatParty, notCalledBack, partyOf } from "../calls.js";
+import { calledOf, formatParty, notCalledBack, partyOf } from "../calls.js";
 import { usePastCalls } from "../lists.js";
 import { Icon } from "../parts/icon.js";
 import { Gaps, Waiting } from "../parts/layers.js";
@@ -11,14 +11,16 @@ import { ROWS_MAX, Tile } from "./tiles.js";
 
 /** An icon and a text. @param {Call} call @param {string} user */
 function outcomeOf(call, user) {
-  const talked = answeredLegs(call);
   const length = call.talk_ms ? ` ${span(call.talk_ms)}` : "";
-  if (call.legs[0].user_id === user) return ["outgoing", t`Outgoing` + length];
-  if (talked.some((leg) => leg.user_id === user)) return ["incoming", t`Incoming` + length];
-  if (!talked.length) return ["missed", t`Missed`];
-  return talked.some((leg) => leg.device_id || leg.user_id)
-    ? ["people", t`Answered by ${calledOf(call)}`]
-    : ["route", t`Forwarded to ${calledOf(call)}`];
+  /** @type {Record<string, string[]>} */
+  const outcomes = {
+    placed: ["outgoing", t`Outgoing` + length],
+    answered: ["incoming", t`Incoming` + length],
+    missed: ["missed", t`Missed`],
+    forwarded: ["route", t`Forwarded to ${calledOf(call)}`],
+    callback: ["queue", t`Asked for a callback`],
+  };
+  return outcomes[call.user_outcomes[user]] ?? ["people", t`Answered by ${calledOf(call)}`];
 }
 
 /** @param {{ call: Call, user: string }} properties */

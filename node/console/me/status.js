@@ -8,6 +8,7 @@ import { summaryOf } from "../parts/call-rules.js";
 import { Avatar } from "../parts/colleague.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
+import { Overrides } from "../parts/overrides.js";
 import { SoftphoneSwitch } from "../parts/softphone.js";
 import { StoredWarnings } from "../parts/warnings.js";
 import { softphone } from "../softphone.js";
@@ -58,6 +59,7 @@ export function Status({ user, phones }) {
       </div>
       <${Refused} refusal=${refusal} />
       <${StoredWarnings} collection="users" path=${pathOf("users", user.id)} document=${user} />
+      <${Overrides} isSwitchboard />
       <${AgentPanel} user=${user} />
     </section>`;
 }

@@ -9,15 +9,13 @@ import { Icon } from "../parts/icon.js";
 import { Gaps, Waiting } from "../parts/layers.js";
 import { filterFor } from "../parts/listing.js";
 import { Player } from "../parts/player.js";
+import { useSettled } from "../parts/searched.js";
 import { below, isAdmin } from "../session.js";
-import { useAnswer } from "../store.js";
+import { useAnswer, useData } from "../store.js";
 import { clock, day, span, startOfDay, toGregorian } from "../times.js";
-import { html, useEffect, useState } from "../ui.js";
-import { t } from "../words.js";
+import { html, useState } from "../ui.js";
+import { locale, t } from "../words.js";
 import { CallPanel } from "./call.js";
-
-/** How long typing has to pause before the node is asked. */
-const TYPING_MS = 250;
 
 /** How many players are drawn at first, and with each click for more. */
 const SOUNDS_SHOWN = 50;
@@ -25,13 +23,9 @@ const SOUNDS_SHOWN = 50;
 /** @param {{ id?: string }} properties */
 export function Calls({ id }) {
   const { calls: live, hasGaps } = useLiveCalls();
-  const [[tab, setTab], [typed, setTyped], [text, setText]] = ["all", "", ""].map((one) =>
-    useState(one),
-  );
-  useEffect(() => {
-    const timer = setTimeout(() => setText(typed.trim()), TYPING_MS);
-    return () => clearTimeout(timer);
-  }, [typed]);
+  const [tab, setTab] = useState("all");
+  const [typed, setTyped] = useState("");
+  const text = useSettled(typed);
   const [days, setDays] = useState({ from: "", to: "" });
   const period = [
     days.from && `&created_from=${toGregorian(startOfDay(days.from))}`,
@@ -138,14 +132,13 @@ function usePages(path, latest = { data: [] }) {
 function Past({ query, isFiltered, chosen }) {
   const { answer: latest, refusal } = usePastCalls(query);
   const { rows, hasMore, footer } = usePages(`calls?${query}`, latest);
-  const messages = useMessages() ?? [];
   if (!latest) return html`<${Waiting} refusal=${refusal} />`;
   const startOf = (/** @type {Call} */ call) => call.legs[0].started_at_ms;
   const sorted = rows.toSorted((one, other) => startOf(other) - startOf(one));
-  const hasMessage = new Set(messages.map(({ call }) => call));
   const nothing = isFiltered ? t`No matching calls.` : t`Calls appear here when they end.`;
   return html`
     ${latest.unanswered && html`<${Gaps} />`}
+    ${rows.length > 0 && html`<${Totals} key=${sorted[0].id} query=${query} />`}
     ${[...Map.groupBy(sorted, (call) => day(startOf(call)))].map(
       ([name, some]) => html`
       <section key=${name} class="day">
@@ -153,8 +146,7 @@ function Past({ query, isFiltered, chosen }) {
         <ul class="rows past">
           ${some.map(
             (call) => html`
-            <${PastCall} key=${call.id} call=${call} isChosen=${call.id === chosen}
-              hasMessage=${hasMessage.has(call.id)} />`,
+            <${PastCall} key=${call.id} call=${call} isChosen=${call.id === chosen} />`,
           )}
         </ul>
       </section>`,
@@ -163,20 +155,47 @@ function Past({ query, isFiltered, chosen }) {
     ${footer}`;
 }
 
-/** @param {{ call: Call, isChosen: boolean, hasMessage: boolean }} properties */
-function PastCall({ call, isChosen, hasMessage }) {
+/** Of all calls that the filter finds. @param {{ query: string }} properties */
+function Totals({ query }) {
+  const totals = useData(below(`calls/totals?${query}`), 60);
+  if (!totals) return undefined;
+  const counts = [
+    [t`Calls`, totals.calls],
+    [t`Answered`, totals.answered],
+    [t`Missed`, totals.missed],
+    [t`Not answered`, totals.not_answered],
+    [t`Callbacks`, totals.callback],
+    [t`Blocked`, totals.blocked],
+  ].filter(([, count]) => count > 0);
+  const figures = counts.map(([name, count]) => [name, count.toLocaleString(locale)]);
+  if (totals.talk_ms > 0) figures.push([t`Talk time`, span(totals.talk_ms)]);
+  return html`
+    <dl class="totals" aria-label=${t`Totals`}>
+      ${figures.map(([name, figure]) => html`<div><dt>${name}</dt><dd>${figure}</dd></div>`)}
+    </dl>
+    ${!totals.is_complete && html`<p class="hint">${t`Some calls are not counted.`}</p>`}`;
+}
+
+/** An icon and a text. @param {Call} call */
+function resultOf({ result, outcome, talk_ms, legs }) {
+  const [caller] = legs;
+  if (legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
+  if (legs.some((leg) => leg.sound === "no_audio")) return ["missed", t`no audio`];
+  if (outcome === "voicemail") return ["voicemail", t`left a message`];
+  const cause = { busy: t`Busy`, no_answer: t`No answer` }[caller.disposition];
+  return {
+    answered: ["call", span(talk_ms || caller.ended_at_ms - caller.started_at_ms)],
+    missed: ["missed", t`Missed`],
+    not_answered: ["missed", cause ?? (outcome === "abandoned" ? t`Abandoned` : t`Failed`)],
+    callback: ["queue", t`Asked for a callback`],
+    blocked: ["shield", t`Blocked`],
+  }[result];
+}
+
+/** @param {{ call: Call, isChosen: boolean }} properties */
+function PastCall({ call, isChosen }) {
   const [caller] = call.legs;
-  const length = call.talk_ms || caller.ended_at_ms - caller.started_at_ms;
-  const outcome = () => {
-    if (call.legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
-    if (call.legs.some((leg) => leg.sound === "no_audio")) return ["missed", t`no audio`];
-    if (hasMessage) return ["voicemail", t`left a message`];
-    const unanswered = { abandoned: t`Abandoned`, failed: t`Failed` }[call.outcome];
-    const cause = { busy: t`Busy`, no_answer: t`No answer` }[caller.disposition];
-    const text = call.is_missed ? t`Missed` : (cause ?? unanswered);
-    return text ? ["missed", text] : ["call", span(length)];
-  };
-  const [icon, result] = outcome();
+  const [icon, result] = resultOf(call);
   return html`
     <li class=${icon}>
       <a href="/calls/${call.id}" aria-current=${isChosen}>

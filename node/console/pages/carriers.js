@@ -11,6 +11,7 @@ import { Waiting } from "../parts/layers.js";
 import { PhoneCall } from "../parts/phone-call.js";
 import { RefusedCalls } from "../parts/refused-calls.js";
 import { TrunkTest } from "../parts/trunk-test.js";
+import { callingCode } from "../phone-numbers.js";
 import { account, below, isOperator } from "../session.js";
 import { useData } from "../store.js";
 import { html, useRef, useState } from "../ui.js";
@@ -18,6 +19,9 @@ import { stated, t } from "../words.js";
 
 /** The fields of a gateway with the format of a number. */
 const FORMATS = ["invite_format", "caller_id_format"];
+
+/** A number by its calling code, to show formats with. @type {Record<string, string[]>} */
+const EXAMPLES = { 1: ["1", "312 555 0100"], 44: ["44", "20 7946 0100"], 49: ["49", "30 123456"] };
 
 /** The numbers of a carrier that may be empty. */
 const OPTIONAL = ["weight_cost", "margin_percent", "calls", "calls_per_second"];
@@ -81,6 +85,7 @@ function Details({ document: carrier, saved }) {
     ${!carrier && html`<${PresetField} chosen=${preset} choose=${setPreset} />`}
     <${CarrierForm} key=${preset?.id} preset=${preset} carrier=${carrier} saved=${saved}
       addresses=${stored?.pvt_addresses ?? []}
+      showsCaller=${gateways[0]?.shows_forwarded_caller}
       isPinned=${gateways.some((one) => one.is_for_emergencies)} />
     ${
       carrier &&
@@ -117,9 +122,9 @@ function gatewayIn(values) {
 /**
  * `isPinned`: an operator has made it the account's emergency gateway.
  * @param {{ carrier?: Doc, preset?: Doc, addresses: string[], isPinned: boolean,
- *   saved: (carrier: Doc) => void }} properties
+ *   showsCaller?: boolean, saved: (carrier: Doc) => void }} properties
  */
-function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
+function CarrierForm({ carrier, preset, addresses, isPinned, showsCaller, saved }) {
   const [gateway = preset?.gateway ?? {}] = carrier?.gateways ?? [];
   const id = useRef(carrier?.id);
   const isFirst = useDocuments("resources")?.length === 0;
@@ -134,6 +139,8 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
     ...headersIn(values, !carrier),
     name: values.name,
     enabled: values.enabled,
+    // The node turns it on for a new trunk, unless an older member would ignore it.
+    pass_caller_id: carrier || !values.pass_caller_id ? values.pass_caller_id : undefined,
     emergency: [true, "yes"].includes(values.emergencies),
     smpp: smscIn(values) ?? null,
     gateway: gatewayIn(values),
@@ -223,6 +230,9 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       }
       <${EmergencyField} key=${`${isFirst} ${isPinned}`} isFirst=${isFirst}
         initial=${takesEmergencies} disabled=${isPinned && !isOperator()} />
+      <${Field} name="pass_caller_id" type="checkbox" hint=${forwardingHint(showsCaller)}
+        label=${t`Pass on the caller’s number when a call is forwarded`}
+        initial=${carrier ? Boolean(carrier.pass_caller_id) : true} />
       <${Field} name="ping" type="checkbox" label=${t`Monitor it with SIP OPTIONS`}
         initial=${gateway.ping !== false} />
       <${Field} name="enabled" type="checkbox" label=${t`Use this trunk`}
@@ -233,6 +243,28 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       <${OutboundFields} carrier=${carrier ?? {}} gateway=${gateway} />
       <${SmscFields} smpp=${carrier?.smpp} />
     </${Form}>`;
+}
+
+/** What a mobile sees with the saved settings, if there are any. @param {boolean} [showsCaller] */
+function forwardingHint(showsCaller) {
+  const risk = t`Some carriers refuse numbers that are not yours, so try it with a call.`;
+  if (showsCaller === undefined) return risk;
+  const now = showsCaller
+    ? t`A mobile now sees the caller’s number.`
+    : t`A mobile now sees your own number.`;
+  return `${now} ${risk}`;
+}
+
+/** A number in each format that the office's country has. @returns {[string, string][]} */
+function formatExamples() {
+  const [code, national] = EXAMPLES[callingCode()] ?? EXAMPLES[44];
+  const isNanp = code === "1";
+  return [
+    ["", `+${code} ${national}`],
+    ["strip_plus", `${code} ${national}`],
+    isNanp ? ["npan", national] : ["international", `00${code} ${national}`],
+    isNanp ? ["1npan", t`1 ${national}, and 011 abroad`] : ["national", `0${national}`],
+  ];
 }
 
 /**
@@ -256,12 +288,7 @@ function EmergencyField({ isFirst, ...box }) {
 /** @param {{ carrier: Doc, gateway: Doc }} properties */
 function OutboundFields({ carrier, gateway }) {
   const format = (/** @type {string} */ name, /** @type {string} */ label) => {
-    const known = new Map([
-      ["", "+49 30 123456"],
-      ["strip_plus", "49 30 123456"],
-      ["international", "0049 30 123456"],
-      ["national", "030 123456"],
-    ]);
+    const known = new Map(formatExamples());
     // What another program has chosen stays.
     const initial = gateway[name] ?? "";
     const options = known.has(initial) ? [...known] : [...known, [initial, initial]];

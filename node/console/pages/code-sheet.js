@@ -21,8 +21,11 @@ const suffixes = () => ({
 /** @param {Doc} listed */
 function lineOf(listed) {
   const { name, module, action, is_feature } = listed;
-  const title = featureOf({ name, featurecode: is_feature, flow: { module, data: { action } } });
   const code = numbersOf(listed).join(", ");
+  const title =
+    is_feature && module === "voicemail" && action === "check" && code.includes("…")
+      ? t`Voicemail: Check another mailbox`
+      : featureOf({ name, featurecode: is_feature, flow: { module, data: { action } } });
   return {
     code: code.replaceAll("…", ` + ${suffixes()[module] ?? t`number`}`),
     // An office can have several night services.

@@ -1,11 +1,12 @@
 // Rooms where callers meet.
 import { useDocuments } from "../documents.js";
 import { ConferenceForm } from "../forms/conference.js";
+import { DeletionWithExtension } from "../forms/own-extension.js";
 import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
-const Details = withDeletion(ConferenceForm, "conferences", "/conferences");
+const Details = withDeletion(ConferenceForm, "conferences", "/conferences", DeletionWithExtension);
 
 /** @param {{ id?: string }} properties */
 export function Conferences({ id }) {
@@ -17,7 +18,7 @@ export function Conferences({ id }) {
   };
   return html`
     <${Collection} path="/conferences" id=${id} title=${t`Conferences`} documents=${rooms}
-      about=${t`To use a conference, add it to a number’s call flow.`} rowOf=${rowOf}
+      about=${t`Give a conference an extension, or add it to a number’s call flow.`} rowOf=${rowOf}
       adding=${{ new: t`Add a conference` }} empty=${t`No conferences.`} Details=${Details}
       actions=${[bulkDeletion("conferences")]} />`;
 }

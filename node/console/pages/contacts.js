@@ -1,6 +1,6 @@
 // The phone book that the whole office shares.
 import { numbersOf } from "../directory.js";
-import { save, useDocuments } from "../documents.js";
+import { save } from "../documents.js";
 import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { Field, Form } from "../parts/form.js";
 import { CallBack } from "../parts/messages.js";
@@ -23,7 +23,7 @@ export function Contacts({ id }) {
   return html`
     <${Collection} path="/contacts" id=${id} title=${t`Contacts`} rowOf=${rowOf} Details=${Details}
       about=${t`They name callers, and fill the phones’ directories.`}
-      documents=${useDocuments("contacts")} adding=${mayEdit ? adding : {}}
+      paged="contacts" adding=${mayEdit ? adding : {}}
       actions=${mayEdit ? [{ ...bulkDeletion("contacts"), warning: t`You cannot undo this.` }] : []}
       empty=${t`No contacts.`} />`;
 }

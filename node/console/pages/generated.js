@@ -1,7 +1,9 @@
 // The pages of collections that have no hand-made one.
+import { announce } from "../changes.js";
 import { pathOf, save, titleOf, useDocuments } from "../documents.js";
 import { DirectoryPeople } from "../forms/directory.js";
 import { ListEntries } from "../forms/list-entries.js";
+import { setAllPages, useIdlePages, wantsAllPages } from "../in-use.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form } from "../parts/form.js";
@@ -93,21 +95,38 @@ export function Single({ page: { name, collection } }) {
 /** Leads to the pages that the navigation leaves out. @param {{ pages: Page[] }} properties */
 export function MoreSettings({ pages }) {
   const outbound = useDocuments("callflows")?.find(({ numbers }) => numbers?.includes("no_match"));
+  const idle = useIdlePages();
   if (!useSchemas()) return html`<${Waiting} />`;
   /** @type {(path: string, name: string, about: string) => View} */
   const row = (path, name, about) => html`
     <li><a href=${path}>
       <span class="who"><strong>${name}</strong><small>${about}</small></span>
     </a></li>`;
+  const link = (/** @type {Page} */ { path, name, isListed, topics, collection }) =>
+    row(path, name, isListed ? topics : prose(schemas[collection].description));
+  const { unused = [], others = [] } = Object.groupBy(pages, ({ path }) =>
+    idle.includes(path) ? "unused" : "others",
+  );
+  const rare = others.filter(({ isListed }) => !isListed);
+  const chooseAll = (/** @type {Changed} */ { target }) => {
+    setAllPages(target.checked);
+    announce();
+  };
   const about = t`What happens when a phone dials an outside number`;
   return html`
     <div class="page narrow">
       <header class="head"><div><h1>${t`More settings`}</h1></div></header>
       <ul class="rows documents">
         ${outbound && row(`/numbers/${outbound.id}`, t`Outbound calls`, about)}
-        ${pages
-          .filter((one) => !one.isListed)
-          .map((one) => row(one.path, one.name, prose(schemas[one.collection].description)))}
+        ${rare.map(link)}
       </ul>
+      ${
+        unused.length > 0 &&
+        html`<h2>${t`Not in use`}</h2><ul class="rows documents">${unused.map(link)}</ul>`
+      }
+      <div class="field box">
+        <label for="all-pages">${t`List all pages, whether they are in use or not`}</label>
+        <input id="all-pages" type="checkbox" checked=${wantsAllPages()} onChange=${chooseAll} />
+      </div>
     </div>`;
 }

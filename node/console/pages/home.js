@@ -3,6 +3,7 @@ import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
 import { conditionOf, findingsOf, outages, withEmergency } from "../findings.js";
+import { useHasCluster, wantsAllPages } from "../in-use.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
 import { Chart } from "../parts/chart.js";
 import { Checklist } from "../parts/checklist.js";
@@ -10,6 +11,8 @@ import { summaryOf, useFailover } from "../parts/failover.js";
 import { FindingRow } from "../parts/finding.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
+import { Overrides } from "../parts/overrides.js";
+import { useInUse } from "../parts/used-by.js";
 import { account, below, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, isToday, span } from "../times.js";
@@ -23,8 +26,11 @@ export function Home() {
   const { data: stored, refusal } = useAnswer(isOperator() ? "/v2/notices" : below("notices"), 10);
   const [people, states, { members, switches }] = [usePeople(), usePhoneStates(), useMachines()];
   const numbers = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
-  const [greetings = [], mailboxes = []] = [useDocuments("media"), useDocuments("vmboxes")];
-  const reserve = summaryOf(useFailover(60));
+  const mailboxes = useDocuments("vmboxes") ?? [];
+  const unrecorded = useUnrecorded();
+  const showsMachines = useHasCluster() || wantsAllPages();
+  const failover = useFailover(60);
+  const reserve = showsMachines && summaryOf(failover);
   const emergency = useAnswer(below("emergency"), 30);
   if (!stored) return html`<${Waiting} refusal=${refusal} />`;
   // In a large office, these take longest.
@@ -32,7 +38,7 @@ export function Home() {
   const notices = emergency.data
     ? withEmergency(stored, emergency.data.problems, account.id)
     : stored;
-  const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
+  const found = findingsOf({ notices, people, states, numbers, switches, unrecorded, mailboxes });
   if (emergency.refusal && !emergency.data) {
     const [title, effect] = [t`Emergency calls could not be checked`, emergency.refusal.message];
     found.push({ key: "emergency", tone: "warn", title, effect });
@@ -53,6 +59,7 @@ export function Home() {
           <p>${reserve && html`<a href="/machines">${reserve}</a>`}</p>
         </div>
       </header>
+      <${Overrides} />
       ${
         found.length > 0 &&
         html`
@@ -67,8 +74,17 @@ export function Home() {
       }
       <div class="columns"><${Now} states=${states && [...states.values()]} /><${Missed} /></div>
       <${Today} />
-      ${members && switches && html`<${Machines} members=${members} switches=${switches} />`}
+      ${showsMachines && members && switches && html`<${Machines} members=${members} switches=${switches} />`}
     </div>`;
+}
+
+/** The greetings without audio that callers would hear. One that replaces a prompt is in use. */
+function useUnrecorded() {
+  const silent = (useDocuments("media") ?? []).filter(
+    ({ sound, path, media_source }) => !sound && !path && media_source !== "tts",
+  );
+  const used = useInUse("media", silent);
+  return silent.filter(({ id, prompt_id }) => prompt_id || used.includes(id));
 }
 
 /** @param {{ call: Call, tone?: string, time: string }} properties */

@@ -1,10 +1,14 @@
 // Opening hours, holidays and night service.
-import { remove, save, useDocuments } from "../documents.js";
+import { remove, useDocuments } from "../documents.js";
+import { decidingRules } from "../flow/course.js";
+import { draftOf } from "../flow/saving.js";
+import { useThings } from "../flow/things.js";
 import { nightState, switchesOf } from "../forms/night.js";
 import { TIME_FORMS, timeKinds } from "../forms/times.js";
 import { aboutTimes, useApplying, useTimes } from "../hours.js";
 import { Collection, Deletion } from "../parts/collection.js";
-import { Form, Refused, useAction } from "../parts/form.js";
+import { Form } from "../parts/form.js";
+import { Overrides } from "../parts/overrides.js";
 import { UsedBy } from "../parts/used-by.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
@@ -12,24 +16,22 @@ import { t } from "../words.js";
 /** @param {{ id?: string }} properties */
 export function Hours({ id }) {
   const [times, applying] = [useTimes()?.filter((one) => !one.isInner), useApplying()?.applying];
-  const { run, refusal } = useAction();
-  const isOn = (/** @type {Times} */ one) => Boolean(applying?.includes(one.id));
-  const rowOf = (/** @type {Times} */ one) => ({
-    about: aboutTimes(one),
-    state: isOn(one) && (one.kind === "night" ? nightState(one) : t`Applies now`),
-    tone: one.kind === "week" ? "good" : "warn",
-  });
-  const toggle = (/** @type {Times} */ one) =>
-    save(one.collection, one.id, { enabled: !isOn(one), enabled_until: null });
-  const button = (/** @type {Times} */ one) => html`
-    <button key=${one.id} onClick=${() => run(() => toggle(one))}>
-      ${isOn(one) ? t`Switch off: ${one.name}` : t`Switch on: ${one.name}`}
-    </button>`;
+  const callflows = useDocuments("callflows") ?? [];
+  const things = useThings();
+  const flows = things && applying ? callflows.map((one) => draftOf(one).flow) : [];
+  const deciding = new Set(flows.flatMap((flow) => decidingRules(flow, things, applying)));
+  const written = JSON.stringify(flows);
+  const stateOf = (/** @type {Times} */ one) => {
+    if (!applying?.includes(one.id)) return {};
+    if (one.kind === "night") return { state: nightState(one), tone: "warn" };
+    if (written.includes(one.id) && !deciding.has(one.id)) return { state: t`Overridden now` };
+    return { state: t`Applies now`, tone: one.kind === "week" ? "good" : "warn" };
+  };
+  const rowOf = (/** @type {Times} */ one) => ({ about: aboutTimes(one), ...stateOf(one) });
   return html`
     <${Collection} path="/hours" id=${id} title=${t`Hours`} documents=${times} rowOf=${rowOf}
       adding=${timeKinds()} empty=${t`Without hours, phones always ring.`} Details=${Details}>
-      <div class="buttons">${times?.filter(({ kind }) => kind === "night").map(button)}</div>
-      <${Refused} refusal=${refusal} />
+      <${Overrides} isSwitchboard />
     </${Collection}>`;
 }
 

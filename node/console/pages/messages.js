@@ -1,5 +1,4 @@
 // Voicemail: the messages, and the mailboxes that they are in.
-import { useDocuments } from "../documents.js";
 import { MailboxForm } from "../forms/mailbox.js";
 import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { MessageList } from "../parts/messages.js";
@@ -17,8 +16,7 @@ const Details = withDeletion(MailboxForm, "vmboxes", "/messages");
 
 /** @param {{ id?: string }} properties */
 export const Messages = ({ id }) => html`
-  <${Collection} path="/messages" id=${id} title=${t`Voicemail`}
-    documents=${useDocuments("vmboxes")}
+  <${Collection} path="/messages" id=${id} title=${t`Voicemail`} paged="vmboxes"
     rowOf=${rowOf} adding=${{ new: t`Add a mailbox` }} empty=${t`No mailboxes.`} Details=${Details}
       actions=${[bulkDeletion("vmboxes")]}>
     <${MessageList} /><h2>${t`Mailboxes`}</h2>

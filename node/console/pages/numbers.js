@@ -15,6 +15,7 @@ import { Field, Form } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Dialog, Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
+import { Overrides, callbackText, useOverrides } from "../parts/overrides.js";
 import { Dangling } from "../parts/used-by.js";
 import { formatNumber } from "../phone-numbers.js";
 import { account, below } from "../session.js";
@@ -77,6 +78,7 @@ function Loaded({ id, callflows }) {
 function List({ callflows, things, kind }) {
   const [now, [isAdding, setAdding]] = [useApplying(), useState(false)];
   const [isMapping, setMapping] = useState(false);
+  const { emergency_callbacks } = useOverrides();
   const owned = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
   const idle = Object.keys(owned).filter((number) => !kind && !owned[number].used_by);
   const isInner = (/** @type {Doc} */ one) => one.featurecode || one.numbers?.includes("no_match");
@@ -90,12 +92,14 @@ function List({ callflows, things, kind }) {
   const draw = (/** @type {Doc} */ callflow) => {
     const [{ name, flow }, numbers] = [draftOf(callflow), numbersOf(callflow)];
     const isBroken = things && all(flow).some(([step]) => faultOf(step, things));
+    const callbacks = emergency_callbacks.filter(({ number }) => numbers.includes(number));
     return html`
       <a href="/numbers/${callflow.id}${location.search}">
         <span class="where">
           <strong>${name}</strong><small>${formatNumber(numbers.join(", "))}</small>
         </span>
         <span class="says">
+          ${callbacks.map((one) => html`<strong>${callbackText(one)} </strong>`)}
           ${now && things && courseOf(flow, things, now).sentence}
           ${isBroken && html`<small class="fault">${t`A step is not complete.`}</small>`}
         </span>
@@ -125,7 +129,7 @@ function List({ callflows, things, kind }) {
           <${Icon} name="plus" size="16" />${t`Add a number`}
         </a>
       </header>
-      <${Dangling} />
+      <${Overrides} /><${Dangling} />
       ${idle.length > 0 && html`<ul class="rows numbers">${idle.map(idleRow)}</ul>`}
       ${listing(shared)}
       ${

@@ -1,5 +1,6 @@
 // What applies to the whole office.
 import { ask } from "../api.js";
+import { OWN, recordingFor, recordingOf, recordingPatch } from "../forms/recording.js";
 import { MediaField } from "../parts/choices.js";
 import { ExtensionField } from "../parts/extension-field.js";
 import { Field, Form, ZoneField } from "../parts/form.js";
@@ -35,6 +36,8 @@ export function Office() {
     language: values.language || null,
     max_connect_failures: +values.max_connect_failures || null,
     operator_number: values.operator_number === "" ? null : values.operator_number,
+    // One text, so that it changes as a whole.
+    recording: `${values.recording},${values.announce}`,
     music_on_hold: { media_id: values.music === "" ? null : values.music },
     caller_id: { external: { number: dialled(values.number) || null } },
     provision: {
@@ -48,14 +51,21 @@ export function Office() {
     },
   });
   const submit = async (
-    /** @type {Doc} */ _,
-    /** @type {Doc} */ { limits: limited, ...changes },
+    /** @type {Doc} */ values,
+    /** @type {Doc} */ { limits: limited, recording: recorded, ...changes },
   ) => {
+    if (recorded && values.recording !== OWN) {
+      const settings = { announce: values.announce };
+      changes.call_recording = recordingPatch(
+        recordingFor(values.recording, office.call_recording, settings),
+      );
+    }
     await checkCallerId(changes.caller_id?.external.number);
     await ask("PATCH", path, changes);
     if (limited) await ask("PATCH", below("limits"), limited);
     setLanguage(undefined);
   };
+  const { choice, rule, options } = recordingOf(office.call_recording);
   const most = limits?.resource_consuming_calls;
   const form = html`
     <div class="card">
@@ -76,6 +86,11 @@ export function Office() {
         <${ExtensionField} name="operator_number" label=${t`Reception`}
           none=${t`Extension 0, if there is one`} initial=${office.operator_number}
           hint=${t`Callers reach it by pressing 0 during a voicemail greeting.`} />
+        <${Field} name="recording" label=${t`Record calls`} options=${options} initial=${choice}
+          hint=${t`By default, none are. Exceptions are under “Advanced”, here and for each
+            person.`} />
+        <${Field} name="announce" type="checkbox" label=${t`Tell callers that they are recorded`}
+          initial=${Boolean(rule.announce)} disabled=${choice === OWN} />
         <${Field} name="max_connect_failures" type="number" min="0" max="1000"
           label=${t`Missed callers before an agent is logged out`}
           initial=${office.max_connect_failures} hint=${t`Empty means never.`} />

@@ -34,13 +34,21 @@ function Choice({ started }) {
 }
 
 /** @param {Doc} found */
-function Preview({ people, extensions = [] }) {
+function Preview({ people, extensions = [], refused = [] }) {
+  const added = extensions.filter((/** @type {Doc} */ one) => !one.is_refused);
   /** @param {Doc} one */
   const row = (one) => [one.name, one.is_assigned ? t`${one.extension} (new)` : one.extension];
+  /** @param {Doc} one */
+  const item = ({ row: place, name, error }) =>
+    html`<li>${t`Row ${place}: ${told(error)}`} (${name})</li>`;
+  const count = refused.length > 0 ? t`${added.length} of ${people}` : people;
   return html`
-    <p role="status"><strong>${t`People: ${people}`}</strong></p>
-    <${Table} label=${t`People`} headings=${[t`Name`, t`Extension`]}
-      rows=${extensions.map(row)} />`;
+    <p role="status"><strong>${t`People: ${count}`}</strong></p>
+    <${Table} label=${t`People`} headings=${[t`Name`, t`Extension`]} rows=${added.map(row)} />
+    ${
+      refused.length > 0 &&
+      html`<div class="refused"><ul class="bullets">${refused.map(item)}</ul></div>`
+    }`;
 }
 
 /** @param {{ path: string }} properties */

@@ -2,10 +2,9 @@
 import { ask } from "../api.js";
 import { pathOf } from "../documents.js";
 import { connectionOf } from "../findings.js";
-import { nameOf, useLiveCalls, usePeople, usePhoneStates } from "../lists.js";
+import { nameOf, useLiveCalls, usePhoneStates } from "../lists.js";
 import { Conflicts } from "../parts/conflicts.js";
 import { Icon } from "../parts/icon.js";
-import { Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
 import { formatNumber } from "../phone-numbers.js";
 import { below, session } from "../session.js";
@@ -63,10 +62,10 @@ function actions() {
 
 /** @param {{ id?: string }} properties */
 export function People({ id }) {
-  const [people, states, { calls = [] }] = [usePeople(), usePhoneStates(), useLiveCalls()];
+  const states = usePhoneStates();
+  const { calls = [] } = useLiveCalls();
   // Only the answer that has added a person has the passwords.
   const [[added, setAdded], [removed, setRemoved]] = [useState(), useState()];
-  if (!people) return html`<${Waiting} />`;
   const talking = new Set(calls.flatMap(({ legs }) => legs.map((leg) => leg.user_id)));
   const rowOf = (/** @type {Person} */ person) => {
     const [tone, state] = presenceOf(person, states, talking);
@@ -93,12 +92,9 @@ export function People({ id }) {
         </header>
         <${Conflicts} path=${below("conflicts")} />
         <div role="status">${removed && !id && html`<${Removed} person=${removed} />`}</div>
-        ${
-          people.length
-            ? html`<${Listing} items=${people} kind="people" order=${t`Extension`} rowOf=${rowOf}
-                draw=${draw} actions=${actions()} />`
-            : html`<p class="empty">${t`Add yourself first.`}</p>`
-        }
+        <${Listing} source=${{ path: below("people"), sort: "extension" }} kind="people"
+          order=${t`Extension`} empty=${t`Add yourself first.`} rowOf=${rowOf} draw=${draw}
+          actions=${actions()} />
       </div>
       ${id === "import" && html`<${PeopleImport} />`}
       ${

@@ -20,18 +20,29 @@ function titleOf({ collection, name }) {
     directories: t`the directory ${name}`,
     devices: t`the phone ${name}`,
     vmboxes: t`the mailbox ${name}`,
+    phone_numbers: t`the number ${name}`,
+    accounts: t`the emergency alerts`,
   };
   return titles[collection] ?? name;
 }
 
-/** `successor` is a name. @typedef {Person & { successor?: string }} Leaving */
+/**
+ * `successor` is a name.
+ * @typedef {Person & { successor?: string, passesExtension?: boolean }} Leaving
+ */
 
 /** @param {{ person: Leaving }} properties */
-function Consequences({ person: { numbers, named_by = [], successor } }) {
+function Consequences({ person }) {
+  const { extension, email, named_by = [], successor, passesExtension } = person;
+  const numbers = passesExtension ? [extension, ...person.numbers] : person.numbers;
   const ofNumber = (/** @type {string} */ number) =>
     successor ? t`${successor} takes over ${number}.` : t`Nobody answers ${number} any more.`;
   const ofMention = (/** @type {Mention} */ mention) => {
     const title = titleOf(mention);
+    if (mention.sends_email) return t`${email} no longer gets emails from ${title}.`;
+    if (mention.needs_attention && mention.collection === "users") {
+      return html`<strong>${t`${mention.name} forwards calls to them. That is switched off.`}</strong>`;
+    }
     if (mention.needs_attention) {
       return html`<strong>${t`Somebody else has to take over ${title}.`}</strong>`;
     }
@@ -42,6 +53,14 @@ function Consequences({ person: { numbers, named_by = [], successor } }) {
   return html`<ul class="bullets">${lines.map((line) => html`<li>${line}</li>`)}</ul>`;
 }
 
+/** @param {boolean} isKept @param {string} [successor] */
+function messagesHint(isKept, successor) {
+  if (!isKept) return t`The mailbox and its messages are deleted.`;
+  return successor
+    ? t`The messages move to ${successor}.`
+    : t`The mailbox stays on the Voicemail page, with a new PIN.`;
+}
+
 /** @param {{ person: Person, path: string, done: (removed: Person) => void }} properties */
 export function Removal({ person, path, done }) {
   const [isAsking, setAsking] = useState(false);
@@ -49,13 +68,21 @@ export function Removal({ person, path, done }) {
   const others = usePeople()?.filter(({ id, extension }) => extension && id !== person.id) ?? [];
   const options = others.map((one) => [one.id, `${nameOf(one)} (${one.extension})`]);
   const successor = options.find(([id]) => id === chosen)?.[1];
-  const { numbers, named_by = [] } = person;
-  const { data, refusal } = useAnswer(isAsking && successor && `${path}?successor=${chosen}`);
-  const leaving = successor ? data && { ...data, successor } : person;
+  const [keepsMessages, setKeepsMessages] = useState(false);
+  const [wantsExtension, setWantsExtension] = useState(false);
+  const passesExtension = Boolean(successor) && wantsExtension;
+  const query = new URLSearchParams({
+    ...(successor && { successor: chosen }),
+    keep_messages: `${keepsMessages}`,
+    pass_extension: `${passesExtension}`,
+  });
+  const isPlain = !successor && !keepsMessages;
+  const { data, refusal } = useAnswer(isAsking && !isPlain && `${path}?${query}`);
+  const leaving = isPlain ? person : data && { ...data, successor, passesExtension };
   const remove = async () => {
     // The dialog has shown what a strict request would be refused for.
-    const query = `strict=false${chosen && `&successor=${chosen}`}`;
-    done({ ...(await ask("DELETE", `${path}?${query}`, undefined, 60)), successor });
+    const removed = await ask("DELETE", `${path}?strict=false&${query}`, undefined, 60);
+    done({ ...removed, successor, passesExtension });
     go("/people", { replace: true });
   };
   const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) =>
@@ -71,13 +98,19 @@ export function Removal({ person, path, done }) {
       html`
       <${Confirm} title=${t`Remove ${nameOf(person)}?`} button=${t`Remove`} action=${remove}
         close=${() => setAsking(false)}>
-        <p>${t`The phones stop working at once. The extension, the mailbox and its messages are
-          deleted. You cannot undo this.`}</p>
+        <p>${t`The phones stop working at once. You cannot undo this.`}</p>
+        <${Field} name="successor" label=${t`Successor`} options=${[["", t`Nobody`], ...options]}
+          initial=${chosen} onChange=${choose} />
+        <${Field} name="keep_messages" type="checkbox" label=${t`Keep their voicemail`}
+          initial=${keepsMessages} hint=${messagesHint(keepsMessages, successor)}
+          onChange=${() => setKeepsMessages(!keepsMessages)} />
         ${
-          numbers.length + named_by.length > 0 &&
+          successor &&
+          person.extension &&
           html`
-          <${Field} name="successor" label=${t`Successor`} options=${[["", t`Nobody`], ...options]}
-            initial=${chosen} onChange=${choose} />`
+          <${Field} name="pass_extension" type="checkbox" initial=${wantsExtension}
+            label=${t`Let the extension ${person.extension} ring the successor`}
+            onChange=${() => setWantsExtension(!wantsExtension)} />`
         }
         ${
           leaving

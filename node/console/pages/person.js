@@ -161,8 +161,9 @@ function PersonForm({ person, save, beside }) {
           autocomplete="off" hint=${t`Needed to change your own password or email address.`} />`
       }
       <${Field} name="role" label=${t`Role`} options=${roles} initial=${person?.role}
-        hint=${t`Both roles see all calls, but nobody else’s voicemail. Receptionists edit contacts
-          and block callers. Supervisors run the queues.`} />
+        hint=${t`Employees see their own calls. Receptionists and supervisors see all, but nobody
+          else’s voicemail. Receptionists also edit contacts, block callers and switch night service.
+          Supervisors run the queues.`} />
       <${Field} name="is_admin" type="checkbox" initial=${person?.is_admin}
         label=${t`May change everything in this office`} />
     </${Form}>`;

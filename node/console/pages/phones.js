@@ -27,7 +27,7 @@ const actions = () => [
 
 /** @param {{ id?: string }} properties */
 export function Phones({ id }) {
-  const [phones, states] = [useDocuments("devices"), usePhoneStates(5)];
+  const states = usePhoneStates(5);
   const rowOf = (/** @type {Doc} */ phone) => ({
     about: [phone.sip?.username, macText(phone.mac_address)].filter(Boolean).join(" · "),
     state:
@@ -37,20 +37,28 @@ export function Phones({ id }) {
     tone: states?.get(phone.id)?.registered ? "good" : "warn",
   });
   return html`
-    <${Collection} path="/phones" id=${id} title=${t`Phones`} documents=${phones} rowOf=${rowOf}
+    <${Collection} path="/phones" id=${id} title=${t`Phones`} paged="devices" rowOf=${rowOf}
       about=${t`To add a phone, open its person.`}
       empty=${t`Each person gets an extension and a phone.`}
       actions=${actions()} Details=${PhoneDetails}
       below=${html`<${DeskPhones} /><${BrandLines} /><${PhoneServers} />`}>
-      <${NewPhones} phones=${phones} states=${states} /><${RefusedLogins} />
+      <${NewPhones} states=${states} /><${RefusedLogins} />
       <${PhonesWithoutBackup} />
     </${Collection}>`;
 }
 
-/** @param {{ phones: Doc[], states?: Map<string, PhoneState> }} properties */
-function NewPhones({ phones, states }) {
-  const [all = [], { run, refusal }] = [useData(below("devices/new"), 5), useAction()];
+/** @param {{ states?: Map<string, PhoneState> }} properties */
+function NewPhones({ states }) {
+  const all = useData(below("devices/new"), 5) ?? [];
   const waiting = all.filter(({ device_id }) => !states?.get(device_id)?.registered);
+  return waiting.length > 0 && html`<${WaitingPhones} waiting=${waiting} />`;
+}
+
+/** @param {{ waiting: any[] }} properties */
+function WaitingPhones({ waiting }) {
+  const phones = useDocuments("devices");
+  const { run, refusal } = useAction();
+  if (!phones) return undefined;
   const label = (/** @type {Doc} */ { name, sip, mac_address }) => {
     const phone = `${name} (${sip?.username})`;
     return mac_address ? t`${phone}, instead of the present desk phone` : phone;

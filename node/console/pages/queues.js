@@ -1,8 +1,9 @@
 // Queues, and their wallboards.
 import { useDocuments } from "../documents.js";
+import { DeletionWithExtension } from "../forms/own-extension.js";
 import { QueueForm, agentsOf } from "../forms/queue.js";
 import { AgentButtons, Board, useBoard } from "../parts/board.js";
-import { Collection, Deletion } from "../parts/collection.js";
+import { Collection } from "../parts/collection.js";
 import { Silence } from "../parts/frame.js";
 import { Icon } from "../parts/icon.js";
 import { isAdmin } from "../session.js";
@@ -45,7 +46,8 @@ function Details({ document: queue, saved }) {
       html`
       ${queue && html`<h3>${t`Settings`}</h3>`}
       <${QueueForm} document=${queue} saved=${saved}
-        beside=${html`<${Deletion} collection="queues" document=${queue} back="/queues" />`} />`
+        beside=${html`
+          <${DeletionWithExtension} collection="queues" document=${queue} back="/queues" />`} />`
     }`;
 }
 

@@ -122,7 +122,7 @@ function Leg({ leg, route }) {
   const row = (/** @type {Doc} */ trunk, /** @type {number} */ index) =>
     [
       `${index + 1}. ${trunk.name ?? t`Your provider`}${trunk.is_down ? ` (${t`Down`})` : ""}`,
-      leg.is_private ? t`Withheld` : trunk.caller_id,
+      leg.is_private ? t`Withheld` : trunk.caller_id || t`Chosen by the carrier`,
       trunk.dials ?? "–",
       priceText(trunk.cost),
     ].slice(0, columns);

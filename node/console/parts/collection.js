@@ -4,30 +4,45 @@ import { pathOf, remove } from "../documents.js";
 import { collectionAt } from "../homes.js";
 import { formatNumber } from "../phone-numbers.js";
 import { WithAdvanced } from "../schema/form.js";
-import { isAdmin } from "../session.js";
+import { below, isAdmin } from "../session.js";
+import { useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
 import { list, t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Confirm, Panel, Waiting } from "./layers.js";
 import { Listing } from "./listing.js";
+import { useFirstPage } from "./searched.js";
 import { UsedBy, useUsedBy } from "./used-by.js";
 
 /** @typedef {Omit<import("./listing.js").Row, "name">} Row */
 
 /**
  * `adding` has a button for each kind of new document, by the last part of its address. `Details`
- * gets the chosen document, or none and that kind, and `details`.
+ * gets the chosen document, or none and that kind, and `details`. A collection that grows with the
+ * office is named by `paged`, instead of coming as `documents`.
  * @param {{ path: string, id?: string, title: string, about?: string, empty: string,
- *   documents?: Doc[], adding?: Record<string, string>, rowOf: (document: any) => Row,
+ *   documents?: Doc[], paged?: string, adding?: Record<string, string>,
+ *   rowOf: (document: any) => Row,
  *   actions?: import("./bulk.js").Action[], Details: (properties: any) => View,
  *   details?: object, children?: View, below?: View }} properties
  */
 export function Collection(properties) {
-  const { path, id, title, about, empty, documents, adding = {}, rowOf, Details } = properties;
-  if (!documents) return html`<${Waiting} />`;
-  const chosen = documents.find((one) => one.id === id);
+  const { path, id, title, about, empty, paged, adding = {}, rowOf, Details } = properties;
+  const source = paged ? { path: below(`${paged}?full_docs=true`) } : undefined;
+  const first = useFirstPage(source);
+  /** @type {Doc[] | undefined} */
+  const documents = properties.documents ?? first.data;
+  const listed = documents?.find((one) => one.id === id);
+  const isElsewhere = first.answer?.next_start_key && id && !listed && !adding[id];
+  const single = useAnswer(isElsewhere && pathOf(paged ?? "", id ?? ""), 60);
+  if (!documents) return html`<${Waiting} refusal=${first.refusal} />`;
+  const chosen = listed ?? single.data;
+  const absent =
+    isElsewhere && single.refusal?.status !== 404
+      ? html`<${Waiting} refusal=${single.refusal} />`
+      : html`<p class="refused">${t`This was deleted.`}</p>`;
   const draw = (/** @type {Doc} */ one, /** @type {Row} */ { about: text, state }) => html`
-    <a href="${path}/${one.id}" aria-current=${one === chosen}>
+    <a href="${path}/${one.id}" aria-current=${one.id === id}>
       <span class="who">
         <strong>${formatNumber(one.name)}</strong><small>${formatNumber(text)}</small>
       </span>
@@ -59,20 +74,16 @@ export function Collection(properties) {
           )}
         </header>
         ${properties.children}
-        ${
-          documents.length
-            ? html`<${Listing} items=${documents} kind="documents" draw=${draw}
-                actions=${properties.actions}
-                rowOf=${(/** @type {Doc} */ one) => ({ name: one.name ?? "", ...rowOf(one) })} />`
-            : html`<p class="empty">${empty}</p>`
-        }
+        <${Listing} items=${properties.documents} source=${source} kind="documents" draw=${draw}
+          empty=${empty} actions=${properties.actions}
+          rowOf=${(/** @type {Doc} */ one) => ({ name: one.name ?? "", ...rowOf(one) })} />
         ${properties.below}
       </div>
       ${
         id &&
         html`
         <${Panel} key=${id} title=${chosen?.name ?? adding[id] ?? title} back=${path}>
-          ${chosen || adding[id] ? details : html`<p class="refused">${t`This was deleted.`}</p>`}
+          ${chosen || adding[id] ? details : absent}
         </${Panel}>`
       }
     </div>`;
@@ -118,8 +129,11 @@ export function Deletion({ collection, document, back, about, afterwards }) {
 /**
  * A form with a button that deletes its document.
  * @param {Function} Form @param {string} collection @param {string} back
+ * @param {Function} [Button]
  */
-export const withDeletion = (Form, collection, back) => (/** @type {FormProperties} */ own) => {
-  const deletion = html`<${Deletion} ...${{ collection, back }} document=${own.document} />`;
-  return html`<${Form} ...${own} beside=${deletion} />`;
-};
+export const withDeletion =
+  (Form, collection, back, Button = Deletion) =>
+  (/** @type {FormProperties} */ own) => {
+    const deletion = html`<${Button} ...${{ collection, back }} document=${own.document} />`;
+    return html`<${Form} ...${own} beside=${deletion} />`;
+  };

@@ -5,16 +5,23 @@ import { t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Dialog } from "./layers.js";
 
-/** More than there are kinds of steps, which are all listed until something is typed. */
+/** More than there are kinds of steps, which can all be listed. */
 const SHOWN_MAX = 60;
 
 /**
  * @template {Findable} T
- * @param {{ label: string, all: T[], pick: (one: T) => void, close: () => void }} properties
+ * @param {{ label: string, all: T[], pick: (one: T) => void, close: () => void,
+ *   typed?: (text: string) => void }} properties
  */
-export function Finder({ label, all, pick, close }) {
+export function Finder({ label, all, pick, close, typed }) {
   const [[[text, chosen], setState], list] = [useState(["", 0]), useRef(undefined)];
-  const shown = rank(all, text).slice(0, SHOWN_MAX);
+  const [wantsAll, setWantsAll] = useState(false);
+  const offered = text || wantsAll ? all : all.filter(({ isRare }) => !isRare);
+  const shown = rank(offered, text).slice(0, SHOWN_MAX);
+  const changed = (/** @type {Changed} */ { target }) => {
+    setState([target.value, 0]);
+    typed?.(target.value);
+  };
   useEffect(() => {
     list.current.children[chosen]?.scrollIntoView({ block: "nearest" });
   }, [text, chosen]);
@@ -31,19 +38,23 @@ export function Finder({ label, all, pick, close }) {
   };
   return html`
     <${Dialog} label=${label} close=${close} kind="search">
-      <input placeholder=${label} aria-label=${label} onKeyDown=${pressed}
-        onInput=${(/** @type {Changed} */ event) => setState([event.target.value, 0])} />
+      <input placeholder=${label} aria-label=${label} onKeyDown=${pressed} onInput=${changed} />
       <ul ref=${list}>
         ${shown.map(
           ({ entry: one, term }, place) => html`
           <li>
-            ${!text && one.heading !== all[place - 1]?.heading && html`<h2>${one.heading}</h2>`}
+            ${!text && one.heading !== offered[place - 1]?.heading && html`<h2>${one.heading}</h2>`}
             <button aria-current=${place === chosen} onClick=${() => open(one)}>
               <${Icon} name=${one.icon} size="16" />${one.name}
               <small>${term && one.hint.split(", ").includes(term) ? term : one.hint}</small>
             </button>
           </li>`,
         )}
+        ${
+          offered.length < all.length &&
+          html`<li><button onClick=${() => setWantsAll(true)}>
+            <${Icon} name="more" size="16" />${t`Show all ${all.length}`}</button></li>`
+        }
         ${!shown.length && html`<li class="none">${t`No results for “${text}”.`}</li>`}
       </ul>
     </${Dialog}>`;

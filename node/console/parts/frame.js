@@ -1,6 +1,7 @@
 // The frame around every page: navigation, the account, and whether the node answers.
 import { go } from "../address.js";
 import { silentSince } from "../api.js";
+import { useIdlePages } from "../in-use.js";
 import { useLiveCalls, useMachines } from "../lists.js";
 import { Guide, Search } from "../search/search.js";
 import {
@@ -93,7 +94,10 @@ function Side({ pages, page, search }) {
     </${Link}>`;
   const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) =>
     run(() => openAccount(target.value).then(() => go(page.path)));
-  const listed = pages.filter(({ isListed }) => isListed);
+  const idle = useIdlePages();
+  // On such a page, its neighbors are listed too.
+  const isNear = (/** @type {Page} */ one) => idle.includes(page.path) && one.group === page.group;
+  const listed = pages.filter((one) => one.isListed && (!idle.includes(one.path) || isNear(one)));
   const sorted = accounts.toSorted((one, other) => one.name?.localeCompare(other.name));
   return html`
     <nav class="side" aria-label=${t`Pages`}>

@@ -1,9 +1,11 @@
 // A list that people filter, sort and page through, and change in bulk.
 import { formatNumber } from "../phone-numbers.js";
-import { html, useState } from "../ui.js";
+import { html, useEffect, useState } from "../ui.js";
 import { compare, t } from "../words.js";
 import { BulkChange } from "./bulk.js";
-import { usePaging } from "./paging.js";
+import { Waiting } from "./layers.js";
+import { Pager, pageWithin, rowsOn } from "./paging.js";
+import { useSearched } from "./searched.js";
 
 /** A list with so few rows is read at a glance, and has no controls. */
 const PLAIN_ROWS = 5;
@@ -46,33 +48,55 @@ export function filterFor(typed) {
     Boolean(number && unpunctuated(`${text},${formatNumber(text)}`).includes(number));
 }
 
+/** @typedef {{ text: string, state: string, sort: string, page: number }} Shown */
+
 /**
- * `items` come in their usual order, whose name is `order` unless it is by name.
- * @template {{ id: string }} T
- * @param {{ items: T[], kind: string, order?: string, rowOf: (item: T) => Row,
- *   draw: (item: T, row: any) => View, actions?: import("./bulk.js").Action[] }} properties
+ * What the browser can do with the rows that it has.
+ * @template {{ row: Row }} T @param {T[]} all @param {Shown} view
  */
-export function Listing({ items, kind, order, rowOf, draw, actions = [] }) {
-  const [view, setView] = useState({ text: "", state: "", sort: "" });
-  /** @type {[Set<string> | undefined, (ids?: Set<string>) => void]} */
-  const [selected, select] = /** @type {any} */ (useState(undefined));
-  const all = items.map((item) => ({ item, row: rowOf(item) }));
-  const states = [...new Set([...all.map(({ row }) => row.state), view.state])].filter(Boolean);
-  const fits = filterFor(view.text);
+function sifted(all, { text, state, sort }) {
+  const fits = filterFor(text);
   const found = all.filter(
     ({ row }) =>
-      (!view.state || row.state === view.state) && fits(`${row.name} ${row.about ?? ""}`),
+      (!state || row.state === state) && (!text || fits(`${row.name} ${row.about ?? ""}`)),
   );
-  if (view.sort) {
-    const [field, sign] = view.sort === "state" ? ["state", 1] : ["name", Number(view.sort)];
-    const key = (/** @type {Doc} */ row) => row[field] || "";
-    found.sort((one, other) => Number(sign) * compare(key(one.row), key(other.row)));
-  }
-  const { rows, pager, rewind } = usePaging(found);
-  const changed = (/** @type {Changed} */ { target }) => {
-    setView({ ...view, [target.name]: target.value });
-    rewind();
-  };
+  const [field, sign] = sort === "state" ? ["state", 1] : ["name", sort === "name" ? 1 : -1];
+  const key = (/** @type {Doc} */ row) => row[field] || "";
+  return sort ? found.sort((one, other) => sign * compare(key(one.row), key(other.row))) : found;
+}
+
+/**
+ * The list is `items`, or else a `source` on the node. It comes in its usual order, whose name is
+ * `order` unless it is by name.
+ * @template {{ id: string }} T
+ * @param {{ items?: T[], source?: import("./searched.js").Source, kind: string, order?: string,
+ *   empty?: string, rowOf: (item: T) => Row, draw: (item: T, row: any) => View,
+ *   actions?: import("./bulk.js").Action[] }} properties
+ */
+export function Listing({ items: given, source, kind, order, empty, rowOf, draw, actions = [] }) {
+  const [view, setView] = useState({ text: "", state: "", sort: "", page: 0 });
+  /** @type {[Set<string> | undefined, (ids?: Set<string>) => void]} */
+  const [selected, select] = /** @type {any} */ (useState(undefined));
+  // Only the browser knows a row's status, so it needs all rows to offer each one.
+  const [wantsStates, setWantsStates] = useState(false);
+  const needsAll = Boolean(wantsStates || selected || view.state) || view.sort === "state";
+  const sort = view.sort === "state" ? "" : view.sort;
+  const { isWhole, total, refusal, ...read } = useSearched(source, { ...view, sort, needsAll });
+  const items = given ?? read.rows;
+  const all = (items ?? []).map((item) => ({ item, row: rowOf(item) }));
+  const left = isWhole ? view : { ...view, text: "", sort: sort ? "" : view.sort };
+  const found = sifted(all, left);
+  const isOnePage = !isWhole && !needsAll;
+  const count = isOnePage ? total : found.length;
+  const page = pageWithin(view.page, count);
+  const turn = (/** @type {number} */ next) => setView({ ...view, page: next });
+  useEffect(() => void (page < view.page && turn(page)), [page, view.page]);
+  if (!items) return html`<${Waiting} refusal=${refusal} />`;
+  if (isWhole && !items.length && empty) return html`<p class="empty">${empty}</p>`;
+  const rows = isOnePage ? found : rowsOn(found, page);
+  const states = [...new Set([...all.map(({ row }) => row.state), view.state])].filter(Boolean);
+  const changed = (/** @type {Changed} */ { target }) =>
+    setView({ ...view, [target.name]: target.value, page: 0 });
   const toggle = (/** @type {string} */ id) => {
     const next = new Set(selected);
     select(next.delete(id) ? next : next.add(id));
@@ -86,7 +110,8 @@ export function Listing({ items, kind, order, rowOf, draw, actions = [] }) {
       }
       ${draw(item, row)}
     </li>`;
-  const hasControls = items.length > PLAIN_ROWS || Boolean(selected) || found.length < all.length;
+  const hasControls =
+    !isWhole || items.length > PLAIN_ROWS || Boolean(selected) || found.length < all.length;
   return html`
     ${
       hasControls &&
@@ -97,15 +122,16 @@ export function Listing({ items, kind, order, rowOf, draw, actions = [] }) {
         ${
           states.length > 0 &&
           html`
-          <select name="state" aria-label=${t`Show only`} onChange=${changed}>
+          <select name="state" aria-label=${t`Show only`} onChange=${changed}
+            onFocus=${() => setWantsStates(true)}>
             <option value="">${t`Any status`}</option>
             ${states.map((state) => html`<option key=${state} value=${state}>${state}</option>`)}
           </select>`
         }
         <select name="sort" aria-label=${t`Sort by`} value=${view.sort} onChange=${changed}>
           ${order && html`<option value="">${order}</option>`}
-          <option value=${order ? "1" : ""}>${t`Name, A to Z`}</option>
-          <option value="-1">${t`Name, Z to A`}</option>
+          <option value=${order ? "name" : ""}>${t`Name, A to Z`}</option>
+          <option value="-name">${t`Name, Z to A`}</option>
           ${states.length > 0 && html`<option value="state">${t`Status`}</option>`}
         </select>
         ${
@@ -127,5 +153,5 @@ export function Listing({ items, kind, order, rowOf, draw, actions = [] }) {
         ? html`<ul class="rows ${kind} ${selected ? "selecting" : ""}">${rows.map(line)}</ul>`
         : html`<p class="empty">${t`Nothing matches this filter.`}</p>`
     }
-    ${pager}`;
+    <${Pager} page=${page} count=${count} turn=${turn} />`;
 }

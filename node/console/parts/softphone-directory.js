@@ -1,5 +1,5 @@
 // Finds whom to call or transfer to, and lists the parked callers.
-import { presenceOf } from "../directory.js";
+import { presenceOf, useContacts } from "../directory.js";
 import { formatNumber } from "../phone-numbers.js";
 import { currentCall, dial, softphone, transfer } from "../softphone.js";
 import { html, useState } from "../ui.js";
@@ -42,12 +42,13 @@ export function EntryButtons({ entry: { name, extension, status, has_voicemail }
 
 /**
  * `status` and `children` share a row with the number field.
- * @param {{ entries: DirectoryEntry[], codes: Codes, showsAll: boolean, status: View,
+ * @param {{ colleagues: DirectoryEntry[], codes: Codes, showsAll: boolean, status: View,
  *   children: View }} properties
  */
-export function Dialer({ entries, codes, showsAll, status, children }) {
+export function Dialer({ colleagues, codes, showsAll, status, children }) {
   const [[text, setText], call] = [useState(""), currentCall()];
   const [fits, clear] = [filterFor(text), () => setText("")];
+  const entries = [...colleagues, ...useContacts(text)];
   const found =
     text || showsAll ? entries.filter((one) => fits(`${one.name} ${one.extension}`)) : [];
   // A name counts once it fits only one entry.

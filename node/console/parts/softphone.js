@@ -48,8 +48,8 @@ function Phone() {
     return () => removeEventListener("keydown", focusPhone);
   }, []);
   const [{ isReady, problem, trouble, calls }, [open, setOpen]] = [softphone, useState("")];
-  const [{ colleagues = [], codes, parked }, contacts] = [useColleagues(), useContacts()];
-  const entries = [...colleagues, ...contacts];
+  const { colleagues = [], codes, parked } = useColleagues();
+  const entries = [...colleagues, ...useContacts(calls.at(-1)?.number ?? "")];
   /** @param {string} name @param {string} icon @param {string} label */
   const toggle = (name, icon, label) => html`
     <button class="quiet" aria-label=${label} title=${label} aria-expanded=${open === name}
@@ -68,7 +68,7 @@ function Phone() {
     </p>`;
   return html`
     <aside class="softphone" aria-label=${t`Phone`}>
-      <${Dialer} entries=${entries} codes=${codes} showsAll=${open === "directory"}
+      <${Dialer} colleagues=${colleagues} codes=${codes} showsAll=${open === "directory"}
         status=${status}>
         ${toggle("directory", "book", t`Directory`)}
         ${toggle("settings", "sound", t`Audio and notifications`)}

@@ -1,9 +1,10 @@
 // What refers to a document, and which references lead nowhere.
+import { ask } from "../api.js";
 import { pathOf } from "../documents.js";
 import { homeOf } from "../homes.js";
 import { below, isAdmin } from "../session.js";
 import { useData } from "../store.js";
-import { html } from "../ui.js";
+import { html, useEffect, useState } from "../ui.js";
 import { t } from "../words.js";
 
 /**
@@ -20,6 +21,22 @@ export function useUsedBy(collection, id) {
   const all = useData(id && isAdmin() && `${pathOf(collection, id)}/used_by`, 60) ?? [];
   const uses = all.filter(({ path }) => path !== "owner_id");
   return [...new Map(uses.map((one) => [one.id, one])).values()];
+}
+
+/** The IDs of those documents that anything uses. @returns {string[]} */
+export function useInUse(/** @type {string} */ collection, /** @type {Doc[]} */ documents) {
+  const [used, setUsed] = useState([]);
+  const ids = documents.map(({ id }) => id);
+  useEffect(() => {
+    const idIfUsed = async (/** @type {string} */ id) => {
+      /** @type {Usage[] | undefined} */
+      const uses = await ask("GET", `${pathOf(collection, id)}/used_by`).catch(() => undefined);
+      // Without an answer, it may be in use.
+      return uses?.length === 0 ? [] : id;
+    };
+    Promise.all(ids.map(idIfUsed)).then((all) => setUsed(all.flat()));
+  }, [`${ids}`]);
+  return used;
 }
 
 /** @param {{ collection: string, id?: string, unused?: string, except?: string[] }} properties */

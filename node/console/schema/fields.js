@@ -1,4 +1,5 @@
 // The fields of any object that has a schema.
+import { recordingFor, recordingOf } from "../forms/recording.js";
 import { Problems } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { html, useContext, useMemo, useState } from "../ui.js";
@@ -94,9 +95,10 @@ function Setting({ isEntry, ...given }) {
   }
   const value = typeOf(given.value) === schema.type ? (given.value ?? undefined) : undefined;
   const Several = schema.items?.enum ? Words : schema.items ? Items : Entries;
+  const Parts = name === "call_recording" ? Recording : Fields;
   const fields = html`
     <fieldset name=${name} aria-label=${label}>
-      ${note}<${settingsOf(schema).length ? Fields : Several} ...${{ ...given, schema, value }} />
+      ${note}<${settingsOf(schema).length ? Parts : Several} ...${{ ...given, schema, value }} />
     </fieldset>`;
   if (isEntry) return fields;
   const isWrong = Object.keys(problems).some((one) => `${one}.`.startsWith(`${name}.`));
@@ -119,6 +121,24 @@ export function Group({ label, path, opens, isSet, kind = "group", children }) {
       <summary><span>${label}</span>${isSet && html`<small>${t`Configured`}</small>`}</summary>
       ${isDrawn && children}
     </details>`;
+}
+
+/** One choice, with all rules behind it. @param {Setting} setting @returns {View} */
+function Recording(setting) {
+  const { value, change, path } = setting;
+  const { choice, options } = recordingOf(value);
+  const id = useMemo(() => `setting-${++lastId}`, []);
+  const chosen = (/** @type {Changed} */ { target }) => change(recordingFor(target.value, value));
+  return html`
+    <div class="settings">
+      <div class="field setting">
+        <label for=${id}>${t`Calls to record`}</label>
+        <select id=${id} value=${choice} onChange=${chosen}>
+          ${options.map(([own, text]) => html`<option value=${own}>${text}</option>`)}
+        </select>
+      </div>
+      <${Group} label=${t`Exceptions`} path=${path}><${Fields} ...${setting} /></${Group}>
+    </div>`;
 }
 
 /** Some of a few words, such as weekdays. Choosing none differs from the default. */

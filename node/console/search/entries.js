@@ -5,6 +5,7 @@ import { isStarCode, numbersOf } from "../flow/numbers.js";
 import { palette } from "../flow/steps.js";
 import { usePeople } from "../lists.js";
 import { Single } from "../pages/generated.js";
+import { useSearched } from "../parts/searched.js";
 import { formatNumber } from "../phone-numbers.js";
 import { choicesOf, schemas, useSchemas, writable } from "../schema/all.js";
 import { MODULE, allSettings } from "../schema/read.js";
@@ -88,8 +89,9 @@ function objectOn({ path, icon, name, collection }, one) {
   };
 }
 
-/** @param {Page} page @returns {Doc[] | undefined} */
-function useObjects({ path, collection, Content }) {
+/** @param {Page} page @param {string} text @returns {Doc[] | undefined} */
+function useObjects({ path, collection, Content }, text) {
+  if (collection === "contacts") return useSearched({ path: below(collection) }, { text }).rows;
   if (collection === "users") return usePeople();
   if (path === "/customers") return useData(below("children?paginate=false"));
   if (path === "/probes") return useData(below("probes"));
@@ -98,8 +100,11 @@ function useObjects({ path, collection, Content }) {
   return collection && !isSingle ? useDocuments(collection) : undefined;
 }
 
-/** `pages` must stay the same while this is in use. @param {Page[]} pages @returns {Result[]} */
-export function useEntries(pages) {
+/**
+ * `pages` must stay the same while this is in use. Only the node can search all contacts for `text`.
+ * @param {Page[]} pages @param {string} text @returns {Result[]}
+ */
+export function useEntries(pages, text) {
   const [[labels, setLabels], isReady] = [useState({}), useSchemas()];
   // While the node is silent, the rest is still found.
   useEffect(() => void readLabels().then(setLabels, () => {}), []);
@@ -119,7 +124,7 @@ export function useEntries(pages) {
     [labels, isReady],
   );
   const objects = pages.flatMap((page) => {
-    const all = useObjects(page);
+    const all = useObjects(page, text);
     return useMemo(() => all?.map((one) => objectOn(page, one)) ?? [], [all, isReady]);
   });
   return [...fixed, ...objects];

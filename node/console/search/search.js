@@ -14,12 +14,13 @@ const LOOK_MS = 250;
  *   seek: (result?: Result) => void }} properties
  */
 export function Search({ pages, close, seek }) {
+  const [text, setText] = useState("");
   const pick = (/** @type {Result} */ result) => {
     go(result.path);
     seek(result.setting === undefined ? undefined : result);
   };
   return html`<${Finder} label=${t`A person, a number, a page or a setting`}
-    all=${useEntries(pages)} close=${close} pick=${pick} />`;
+    all=${useEntries(pages, text)} typed=${setText} close=${close} pick=${pick} />`;
 }
 
 /** @param {string} selector */
