@@ -75,7 +75,7 @@ def test_an_existing_trunk_keeps_its_headers_and_the_route_test_says_so(trunked)
     office.change(f"resources/{stored['id']}", pass_caller_id=None)
     office.call("customer", "109")
     sent = numbers_in(trunk.gets_call().request)
-    shown = office.cluster.run("route", office.id, CUSTOMER, f"{office.did}109")
+    shown = office.cluster.at().text("route", office.id, CUSTOMER, f"{office.did}109")
     assert CUSTOMER not in sent
     assert re.search(r"caller ID (\+\d+)", shown)[1] in sent, shown
 

@@ -1,4 +1,4 @@
-"""Prints how long imports take, and the node's peak memory. Name this file to run it."""
+"""Prints how long imports of rate decks take, and the node's peak memory. Name this file to run it."""
 
 import time
 from pathlib import Path
@@ -12,14 +12,6 @@ HEADINGS = "Destination,Prefix,Rate EUR,Increment\n"
 def peak_mb(node):
     status = Path(f"/proc/{node.process.pid}/status").read_text()
     return int(status.split("VmHWM:")[1].split()[0]) // 1024
-
-
-def test_500_people(office, tmp_path):
-    rows = (f"Ada L{n},{2000 + n},a{n}@office.example,805ec0{n:06}\n" for n in range(500))
-    (tmp_path / "people.csv").write_text("Name,Extension,Email,MAC\n" + "".join(rows))
-    began = time.monotonic()
-    assert office.node.run("person", "import", office.id, tmp_path / "people.csv", "--yes")["added"]
-    print(f"\n500 people: {time.monotonic() - began:.1f} s, {peak_mb(office.node)} MB")
 
 
 FILES = {

@@ -27,6 +27,7 @@ EXPORTS = {
     "END:VCARD\nBEGIN:VCARD\nVERSION:2.1\nN:;;;\nORG:Total\nTEL;CELL:01605550188\nEND:VCARD\n",
 }
 FILES = {name: it.encode("cp1252" if "German" in name else "utf-8") for name, it in EXPORTS.items()}
+GUESSED_ENCODING = "The file is read as Windows-1252. If names look wrong, save it as CSV UTF-8."
 EXPECTED = [("Jörg Roth", "Mill", "111", "123", "119", "177"), ("Total", None, "188", "", "")]
 
 
@@ -65,7 +66,8 @@ def stored(office):
 def test_every_export_gives_the_same_contacts_and_only_once(office, way):
     for source, file in FILES.items():
         preview = send(office, file, "contacts/raw?preview=true")
-        assert (preview["new"], preview["notes"], stored(office)) == (2, [], []), source
+        notes = [GUESSED_ENCODING] if "German" in source else []
+        assert (preview["new"], preview["notes"], stored(office)) == (2, notes, []), source
         for again in [file, *FILES.values()]:
             way(office, again)
             assert stored(office) == EXPECTED, source
@@ -143,3 +145,47 @@ def test_two_imports_at_once_fill_each_brands_directory(office):
         numbers = [one.text for one in tree.iter(tag)]
         assert numbers[:3] == ["101", "+49305550111", "+49895550000"] and len(numbers) == most
         assert "A & <B>" in tree.itertext()
+
+
+def test_a_cell_can_have_two_lines_with_commas(office):
+    file = 'Name,Phone,Address\r\nAnn,030 5550111,"12 Main St\nSpringfield, IL, 62701"\r\n'
+    send(office, f"{file}Bob,030 5550112,\r\n".encode())
+    assert stored(office) == [("Ann", None, "111", "", ""), ("Bob", None, "112", "", "")]
+
+
+def test_a_second_extension_is_no_part_of_a_number(office):
+    done = send(office, b"Name,Phone\nAnn,030 5550111 / -12\nBob,030 / 5550112\n")
+    assert done["notes"] == ["Text after a number is left out: 1 (rows 2 Ann)."]
+    assert stored(office) == [("Ann", None, "111", "", ""), ("Bob", None, "112", "", "")]
+
+
+def test_a_snom_phone_drops_deleted_contacts_only_if_the_account_opts_in(office):
+    login = {"username": "desk", "password": "a long password"}
+    office.ask("PUT", "devices", {"name": "Desk", "mac_address": "000413000001", "sip": login})
+    provision = {"url": "https://pbx.example", "secret": "key", "registrar": "192.0.2.1"}
+    office.ask("PATCH", "", {"provision": provision})
+    first = office.node.fetch("GET", f"/provision/{office.id}/key/snom-000413000001.xml").decode()
+    own = re.search(r"/provision/\w+/[\w.]+", first)[0]
+
+    def is_complete():
+        file = office.node.fetch("GET", f"{own}/snom-000413000001.xml")
+        return ElementTree.fromstring(file).find("tbook").get("complete")
+
+    assert is_complete() is None
+    office.ask("PATCH", "", {"provision": {"replace_directory": True}})
+    assert is_complete() == "true"
+
+
+def test_the_node_searches_sorts_and_pages_a_list(office):
+    rows = "".join(f"Client {number},089 555{number:04}\n" for number in range(120))
+    send(office, f"Name,Phone\n{rows}".encode())
+
+    def page(query):
+        path = f"/v2/accounts/{office.id}/contacts?{query}"
+        answer = json.loads(office.node.fetch("GET", path))
+        names = [int(one["name"].split()[1]) for one in answer["data"]]
+        return names, answer["total"], answer.get("next_start_key")
+
+    assert page("sort_by=name&page_size=3&start_key=9") == ([9, 10, 11], 120, "12")
+    assert page("sort_by=-name&page_size=1") == ([119], 120, "1")
+    assert page("text=%2B49+89+5550117") == ([117], 1, None)

@@ -87,5 +87,20 @@ def test_doubt_about_extensions_stops_the_import_with_all_questions(office, tmp_
 def test_people_get_the_previews_extensions_even_if_a_row_fails(office, tmp_path):
     text = "Name,Ext,MAC\nAda,,wrong\nBen,,\nCy,102,\n"
     shown = imported(office, tmp_path, text, "--yes").stdout
-    assert re.search(r"Ada +101 \(new\)\nBen +103 \(new\)\nCy +102\n", shown), shown
+    assert re.search(r"Ada +101 \(refused\)\nBen +103 \(new\)\nCy +102\n", shown), shown
     assert extensions(office) == {"Ben": "103", "Cy": "102"}
+
+
+@pytest.mark.parametrize("row", ["n/a;;", "201;;", "202;bob(at)shop.example;", "202;;80-5e"])
+def test_an_unusable_value_shows_in_the_dry_run(office, tmp_path, row):
+    text = f"Name;Extension;Email;MAC\nAnn Lee;201;;\nBob Roe;{row}\n"
+    said = imported(office, tmp_path, text, "--dry-run").stdout
+    assert "(rows 3)" in said and "row 3: " in said, said
+
+
+def test_the_preview_names_a_column_that_is_not_used(office, tmp_path):
+    text = "Name,Work Email,Team,Floor\nAnn Lee,ann@office.example,Sales,\n"
+    preview = json.loads(imported(office, tmp_path, text, "--dry-run", "--json").stdout)
+    assert [note for note in preview["notes"] if "column" in note] == [
+        'The column "Team" is not used.'
+    ]

@@ -168,7 +168,8 @@ def test_without_a_successor_the_extension_stays_vacant(office):
     office.point_at_103()
     office.ask("DELETE", f"people/{office.cy}")
     dangling = [(one["collection"], one["number"]) for one in office.get("dangling_references")]
-    assert sorted(dangling) == all_pointing_at("103")
+    # Ann's forward has been switched off.
+    assert sorted(dangling) == [one for one in all_pointing_at("103") if one[0] != "users"]
     assert office.route("200") == office.route("103") == "vacant_extension"
     with pytest.raises(Failed, match="nobody has this extension"):
         office.ask("POST", f"clicktocall/{office.button}/connect", {"contact": "102"})

@@ -48,7 +48,7 @@ pub use breakout::{CALLBACK_DIGITS, CALLBACK_PAYER, callback_line};
 pub use call_rules::{EXCEPTIONS_MAX, RulePreview, preview_rules};
 pub use carriers::{
     ALLOWED_HEADERS, COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE,
-    RATED_NUMBER, RESALE, allowed_headers, carrier_problems, gateway_name,
+    RATED_NUMBER, RESALE, allowed_headers, carrier_problems, gateway_name, shows_forwarded_caller,
 };
 pub use detours::silent_exits;
 pub use fipple_protocol::call::{

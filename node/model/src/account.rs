@@ -82,6 +82,8 @@ view! {
         phones_updated_ms: u64 = "provision.phones_updated_ms";
         /// An admin's own lines for their configuration, by brand.
         phone_lines: Entries<'a, List<'a, &'a str>> = "provision.lines";
+        /// Whether phones that can only add entries or replace them all do the latter.
+        replaces_directory: bool = "provision.replace_directory";
         /// The key for new phones, sealed.
         provisioning_secret: Option<&'a Value> = "provision.secret";
     }

@@ -40,6 +40,18 @@ view! {
     }
 }
 
+impl TimeRule<'_> {
+    /// Whether it applies only while it is switched on.
+    pub fn is_night_service(self) -> bool {
+        self.cycle() == Some(Cycle::Date) && self.start_date().is_none()
+    }
+
+    /// Whether this user may switch it on and off.
+    pub fn may_be_switched_by(self, user: &str) -> bool {
+        self.allowed_user_ids().is_none_or(|mut all| all.any(|id| id == user))
+    }
+}
+
 view! {
     /// A time in which an office is closed.
     pub struct Closure {

@@ -110,6 +110,14 @@ pub fn read_coded(
     Ok(())
 }
 
+/// A note for a file whose accented letters may have been misread.
+pub fn encoding_note(file: &[u8]) -> Option<Message> {
+    let is_text = !file.starts_with(b"PK");
+    (is_text && text::has_code_page(file)).then(|| {
+        message!("The file is read as Windows-1252. If names look wrong, save it as CSV UTF-8.")
+    })
+}
+
 /// Takes a row, and says whether to go on.
 type Take<'a> = &'a mut dyn FnMut(Row) -> Result<bool, Message>;
 

@@ -22,7 +22,7 @@ pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), Message> {
     }
     let (separator, text) = separator_of(&text);
     let (mut records, mut record) = (reader(separator, text), ByteRecord::new());
-    let (mut number, mut width) = (0, 0);
+    let mut number = 0;
     loop {
         let start = records.position().byte() as usize;
         number += 1 + empty_lines_at(text, start);
@@ -31,7 +31,7 @@ pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), Message> {
         if !records.read_byte_record(&mut record).map_err(|error| error.to_string())? {
             return Ok(());
         }
-        if record.iter().any(|cell| has_rows(cell, separator, width)) {
+        if has_open_quote(&text[start..records.position().byte() as usize], separator) {
             return Err(message!("row {0} has a quotation mark that is never closed", number));
         }
         if records.get_ref().limit() == 0 {
@@ -43,13 +43,17 @@ pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), Message> {
         if record.iter().skip(COLUMNS_MAX).any(|cell| !cell.trim_ascii().is_empty()) {
             return Err(too_wide(number));
         }
-        width = record.len();
         let cells = record.iter().take(COLUMNS_MAX);
         let cells = cells.map(|cell| plain(encoding.decode_without_bom_handling(cell).0.trim()));
         if !take(Row { number, cells: cells.collect() })? {
             return Ok(());
         }
     }
+}
+
+/// Whether the encoding can only be guessed.
+pub(crate) fn has_code_page(file: &[u8]) -> bool {
+    ascii_compatible(file).is_ok_and(|(text, it)| it == WINDOWS_1252 && !vcard::is_vcard(&text))
 }
 
 /// The text in an encoding in which separators are single bytes. Only UTF-16 needs a copy.
@@ -77,10 +81,37 @@ fn empty_lines_at(text: &[u8], start: usize) -> usize {
     breaks.filter(|at| !text[..=*at].ends_with(b"\r\n")).count()
 }
 
-/// Whether a cell has swallowed rows that are as wide as the one before.
-fn has_rows(cell: &[u8], separator: u8, width: usize) -> bool {
-    let mut lines = cell.split(|byte| matches!(byte, b'\r' | b'\n')).skip(1);
-    lines.any(|line| line.split(|byte| *byte == separator).count() >= width.max(2))
+/// Whether a quoted cell has swallowed rows: it has several lines, and does not end as a cell does.
+/// The reader would take it up to the end of the file, or up to some later row's opening mark.
+fn has_open_quote(row: &[u8], separator: u8) -> bool {
+    let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
+    let mut rest = &row[row.iter().take_while(|byte| is_break(byte)).count()..];
+    loop {
+        if let Some(quoted) = rest.strip_prefix(b"\"") {
+            let (cell, after) = split_at_closing_quote(quoted);
+            let next = after.map(|after| after.iter().find(|byte| **byte != b' '));
+            let ends = next.is_some_and(|it| it.is_none_or(|it| *it == separator || is_break(it)));
+            if !ends && cell.trim_ascii_end().iter().any(is_break) {
+                return true;
+            }
+            rest = after.unwrap_or_default();
+        }
+        let Some(end) = rest.iter().position(|byte| *byte == separator) else { return false };
+        rest = &rest[end + 1..];
+    }
+}
+
+/// What precedes the closing mark, and what follows it if there is one. A double mark is text.
+fn split_at_closing_quote(text: &[u8]) -> (&[u8], Option<&[u8]>) {
+    let mut at = 0;
+    loop {
+        match &text[at..] {
+            [] => return (text, None),
+            [b'"', b'"', ..] => at += 2,
+            [b'"', after @ ..] => return (&text[..at], Some(after)),
+            _ => at += 1,
+        }
+    }
 }
 
 /// The separator, and the text without the line `sep=;` that may name it.
@@ -144,10 +175,16 @@ mod tests {
     }
 
     #[test]
+    fn a_quoted_cell_can_have_lines_that_look_like_rows() {
+        let text = "a,b\n1,\"Part \"\"time\"\":\nMon, Tue, Thu\" \n\"2\n3,4\",5\n6,\"7\n8,9\"";
+        assert_eq!(numbers(text).unwrap(), [1, 2, 3, 4]);
+    }
+
+    #[test]
     fn rows_that_would_be_lost_or_fill_the_memory_are_refused() {
         for (text, reason) in [
             ("a,b\n1,2\n\"3,4\n5,6\n".to_owned(), "row 3 has a quotation mark"),
-            ("a,b\n\"1,2\n3,4\n5\",6\n7,8\n".to_owned(), "row 2 has a quotation mark"),
+            ("a,b\n\"1,2\n3,4\n\"5\",6\n7,8\n".to_owned(), "row 2 has a quotation mark"),
             (format!("a,b\n\"1,2\n{}", "3,4\n".repeat(1 << 19)), "row 2 has a quotation mark"),
             (format!("a,b\n{}", ",".repeat(2 << 20)), "row 2 is longer"),
             (format!("a,b\n{}", "1,".repeat(1_001)), "row 2 has more than 1000 columns"),

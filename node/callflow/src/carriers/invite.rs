@@ -58,6 +58,26 @@ pub(crate) struct Invite<'a> {
     pub(crate) is_emergency: bool,
 }
 
+/// Whether a gateway gives its carrier the number of an outside caller who is sent on.
+pub fn shows_forwarded_caller(gateway: Gateway<'_>) -> bool {
+    const MOBILE: &str = "+12025550100";
+    const OWN: &str = "+12025550101";
+    const CALLER: &str = "+12025550102";
+    let invite = Invite {
+        gateway,
+        classifier: None,
+        number: MOBILE,
+        captured: MOBILE,
+        caller: &Caller { name: String::new(), number: CALLER.to_owned() },
+        diverted_by: Some(OWN),
+        privacy: Privacy::default(),
+        home: "US",
+        is_emergency: false,
+    };
+    let presented = invite.presented_number();
+    presented == Some(invite.calling(CALLER)) && presented != Some(invite.calling(OWN))
+}
+
 impl Invite<'_> {
     /// The called number in the trunk's format, without prefixes and suffixes.
     pub(crate) fn rewritten(&self) -> String {

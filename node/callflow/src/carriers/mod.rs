@@ -20,7 +20,7 @@ pub use failover::NO_CREDIT;
 pub(crate) use failover::{Codes, is_final, is_refused_by_carrier};
 pub use headers::{ALLOWED_HEADERS, allowed_headers};
 pub(crate) use invite::Invite;
-pub use invite::{COST, PRICE, RATED_NUMBER, RESALE};
+pub use invite::{COST, PRICE, RATED_NUMBER, RESALE, shows_forwarded_caller};
 pub use numbers::NUMBER_FORMATS;
 
 /// The name of a carrier's gateway in the switch's configuration. `index` is its place in the

@@ -24,7 +24,7 @@ static SET_CID_STEP: StepType = StepType {
 static DYNAMIC_CID_STEP: StepType = StepType {
     name: "dynamic_cid",
     label: "Fixed caller ID",
-    about: "Replaces the caller ID, as `set_cid` does",
+    about: "Replaces the caller ID. It is for callflows that come from Kazoo",
     category: Category::CallerId,
     settings: &[
         word("action", "Action", "Callers cannot enter a caller ID", &["static"])

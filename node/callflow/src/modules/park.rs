@@ -37,7 +37,7 @@ static PARK_STEP: StepType = StepType {
             "`auto` retrieves from an occupied slot, and parks otherwise",
             &Action::WORDS,
         )
-        .labeled(&["Automatic", "Park", "Retrieve"])
+        .labeled(&["Park or retrieve", "Park", "Retrieve"])
         .assumes(Preset::Word("auto")),
         text("slot", "Parking slot", "By default the captured digits, or a free slot")
             .advised(wrong_slot),

@@ -136,9 +136,9 @@ pub fn switches_rule(step: Step<'_>, id: &str, is_on: bool) -> bool {
 }
 
 fn may_switch(turn: &Turn<'_>, id: &str) -> bool {
-    let allowed = turn.document(id).and_then(|rule| TimeRule(rule).allowed_user_ids());
-    let user = || turn.dialing_device().and_then(Device::user_id);
-    allowed.is_none_or(|mut all| all.any(|id| Some(id) == user()))
+    let user = || turn.dialing_device().and_then(Device::user_id).unwrap_or_default();
+    let limited = turn.document(id).map(TimeRule).filter(|rule| rule.allowed_user_ids().is_some());
+    limited.is_none_or(|rule| rule.may_be_switched_by(user()))
 }
 
 /// Forces only the rules whose schedule says otherwise, so a second toggle ends the override.

@@ -69,6 +69,11 @@ impl EmergencyCaller {
         })
     }
 
+    /// When calls to the callback number stop ringing the phone first.
+    pub fn until_ms(&self) -> u64 {
+        self.called_at_ms.saturating_add(WINDOW_MS)
+    }
+
     /// The switch's clock may be ahead of this node's.
     pub(crate) fn is_recent(&self, now_ms: u64) -> bool {
         now_ms.abs_diff(self.called_at_ms) < WINDOW_MS

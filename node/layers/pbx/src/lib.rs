@@ -21,6 +21,7 @@ pub mod directory_lookups;
 pub mod emergency_callback;
 pub mod emergency_numbers;
 pub mod events;
+mod followed;
 pub mod history;
 mod key_lamps;
 mod live_legs;

@@ -76,7 +76,7 @@ impl Pbx {
         let speech = accounts.speech().clone();
         let router = Arc::new(Router::new(
             host.clone(),
-            documents.clone(),
+            (documents.clone(), accounts.contact_numbers().clone()),
             (carriers.clone(), rates.clone()),
             KeyStates::new(documents.clone(), catalog.clone()),
             (sounds.clone(), speech.clone()),

@@ -26,6 +26,9 @@ pub struct GatewayState {
     /// Whether it is the account's own emergency gateway.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_for_emergencies: Option<bool>,
+    /// Whether a mobile to which an outside caller is sent on gets that caller's number.
+    #[serde(default)]
+    pub shows_forwarded_caller: bool,
 }
 
 impl GatewayState {

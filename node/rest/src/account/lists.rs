@@ -56,10 +56,25 @@ pub struct PeopleImport {
     /// The extension that each of them gets.
     #[serde(default)]
     pub extensions: Vec<ImportedExtension>,
+    /// In a preview: the rows that the import will refuse.
+    #[serde(default)]
+    pub refused: Vec<RefusedRow>,
     /// What the import has decided by itself, or has left out.
     pub notes: Vec<String>,
     /// Its sheets and columns.
     pub layout: ImportLayout,
+}
+
+/// A row that an import will refuse.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct RefusedRow {
+    /// As the spreadsheet numbers it.
+    pub row: String,
+    /// The person's full name.
+    pub name: String,
+    /// Why.
+    pub error: String,
 }
 
 /// A person in an imported list.
@@ -72,6 +87,9 @@ pub struct ImportedExtension {
     pub extension: String,
     /// Whether the import has chosen it, because the file has none.
     pub is_assigned: bool,
+    /// In a preview: whether their row is among those that are `refused`.
+    #[serde(default)]
+    pub is_refused: bool,
 }
 
 /// How a list of contacts was read, and what it changes.

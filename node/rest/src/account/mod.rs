@@ -35,7 +35,7 @@ pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocati
 pub use import::{FieldChange, ImportedAudio, ImportedDocument};
 pub use lists::{
     ContactSample, ContactsImport, ImportColumn, ImportLayout, ImportSheet, ImportedExtension,
-    PeopleImport,
+    PeopleImport, RefusedRow,
 };
 pub use messages::{
     Fax, FiledMessages, FolderChange, MailboxMessages, MessagesToFile, NewSms, VoicemailFolder,

@@ -71,6 +71,9 @@ pub struct Person {
     /// After DELETE: how many voicemail messages were deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleted_messages: Option<u64>,
+    /// After DELETE with `keep_messages`: how many were kept.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_messages: Option<u64>,
 }
 
 impl Person {
@@ -104,6 +107,9 @@ pub struct Mention {
     pub name: String,
     /// Whether an admin has to choose a replacement when the person is removed.
     pub needs_attention: bool,
+    /// Whether it has their email address as a recipient, which the successor's replaces.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sends_email: bool,
 }
 
 /// A document that was deleted with its owner.

@@ -1,6 +1,6 @@
-//! Business hours and public holidays.
+//! Business hours, public holidays, and what overrides them.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The time rules that apply at a moment.
 #[derive(Serialize)]
@@ -12,6 +12,53 @@ pub struct Hours<'a> {
     pub timestamp: u64,
     /// The IDs of the time rules and sets that apply.
     pub applying: Vec<&'a str>,
+}
+
+/// What changes an account's routing for a while.
+#[derive(Default, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Overrides {
+    /// Each night service, whether it is on or not.
+    pub night_services: Vec<NightService>,
+    /// The numbers that first ring a phone which has made an emergency call.
+    pub emergency_callbacks: Vec<CallbackWindow>,
+}
+
+/// A time rule that applies only while it is switched on.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct NightService {
+    /// The ID of the rule.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// Whether it applies now.
+    pub is_on: bool,
+    /// When it switches itself off, in Unix milliseconds.
+    pub until_ms: Option<u64>,
+    /// Whether the caller may switch it.
+    pub may_switch: bool,
+}
+
+/// Switches night service.
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct NightSwitch {
+    /// Whether it is to apply.
+    pub is_on: bool,
+}
+
+/// The time in which a dispatcher may call back.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct CallbackWindow {
+    /// The callback number, in E.164.
+    pub number: String,
+    /// The name of the phone that it rings first.
+    pub phone: String,
+    /// When that ends, in Unix milliseconds.
+    pub until_ms: u64,
 }
 
 /// A country, or a part of one, whose public holidays are known.
@@ -35,4 +82,4 @@ pub struct Holiday {
 }
 
 #[cfg(test)]
-fipple_schemas::generate!("hours", writes: [Holiday, Hours<'_>, Region]);
+fipple_schemas::generate!("hours", writes: [Holiday, Hours<'_>, Overrides, Region], reads: [NightSwitch]);

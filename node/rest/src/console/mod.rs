@@ -12,7 +12,7 @@ mod trials;
 
 pub use browsers::{BrowserConnection, BrowserLogin, ParkedCall, Presence};
 pub use calls::{BlockedCaller, CallTotals, CallsToday};
-pub use hours::{Holiday, Hours, Region};
+pub use hours::{CallbackWindow, Holiday, Hours, NightService, NightSwitch, Overrides, Region};
 pub use https::{CertificateStatus, HttpsStatus};
 pub use logins::{
     BrowserSession, PasswordChange, PersonInvitation, RecoveryCodes, ResetRequest, TotpSecret,

@@ -24,7 +24,7 @@ Examples:
   fipple person add Office 'Ben Okafor' --extension 120 --number '+44 20 7946 0120' --login ben
   fipple person import Office extensions.csv
   fipple person change Office 120 --may-call national
-  fipple person remove Office 'Ben Okafor' --successor 101
+  fipple person remove Office 'Ben Okafor' --successor 101 --keep-messages
   fipple people Office";
 
 /// The length of a password for the console: 69 random bits.
@@ -79,6 +79,12 @@ pub(crate) enum Person {
         /// Who takes their place in callflows, groups and queues, and gets their DIDs
         #[arg(long, value_name = "PERSON")]
         successor: Option<String>,
+        /// Move their voicemail to the successor. Without one, the mailbox stays for the admins
+        #[arg(long)]
+        keep_messages: bool,
+        /// Let their extension ring the successor, who keeps their own too
+        #[arg(long, requires = "successor")]
+        pass_extension: bool,
     },
 }
 
@@ -237,13 +243,19 @@ pub(super) async fn person(
         Person::Phone { who, name, if_missing } => {
             return add_phone(client, &who, name, if_missing, json).await;
         }
-        Person::Remove { who, successor } => {
-            let mut path = who.path(client).await?;
+        Person::Remove { who, successor, keep_messages, pass_extension } => {
+            let person = who.path(client).await?;
+            let mut path =
+                format!("{person}?keep_messages={keep_messages}&pass_extension={pass_extension}");
             if let Some(successor) = successor.clone() {
                 // A node without this route would ignore the successor.
-                client.get(&format!("{}/used_by", path.replace("/people/", "/users/"))).await?;
-                path =
-                    format!("{path}?successor={}", id_of(client, &who.account, successor).await?);
+                client.get(&format!("{}/used_by", person.replace("/people/", "/users/"))).await?;
+                path += &format!("&successor={}", id_of(client, &who.account, successor).await?);
+            }
+            if keep_messages || pass_extension {
+                // One without this route would ignore them, and delete the messages.
+                let account = find_account(client, &who.account).await?.path();
+                client.get(&format!("{account}/overrides")).await?;
             }
             let removed = client.send_for_data(Method::DELETE, &path).await?;
             if json {
@@ -253,7 +265,7 @@ pub(super) async fn person(
             if !removed.numbers.is_empty() {
                 super::emergency::warn_of_callbacks(client, &who.account).await;
             }
-            return print(&removal_lines(&removed, successor.as_deref()));
+            return print(&removal_lines(&removed, successor.as_deref(), pass_extension));
         }
     };
     if !json {
@@ -337,21 +349,34 @@ fn phone_lines(phone: PhoneSettings) -> String {
     format!("Enter this on the phone:{}", rows.chain(link).collect::<String>())
 }
 
-fn removal_lines(removed: &rest::Person, successor: Option<&str>) -> String {
+fn removal_lines(
+    removed: &rest::Person,
+    successor: Option<&str>,
+    passes_extension: bool,
+) -> String {
     let phones = counted(removed.phones.len() as u64, "phone");
     let messages = counted(removed.deleted_messages.unwrap_or(0), "message");
     let mut lines = vec![format!("removed {}, with {phones} and {messages}", removed.name())];
     let rings = successor.unwrap_or("nobody");
-    lines.extend(removed.numbers.iter().map(|number| format!("{number} rings {rings}")));
-    for Mention { collection, name, needs_attention, .. } in removed.named_by.iter().flatten() {
+    if let Some(kept) = removed.kept_messages {
+        let mailbox = successor.map_or("their mailbox".into(), |it| format!("the mailbox of {it}"));
+        lines.push(format!("kept {} in {mailbox}", counted(kept, "message")));
+    }
+    let numbers = removed.numbers.iter().chain(passes_extension.then_some(&removed.extension));
+    lines.extend(numbers.map(|number| format!("{number} rings {rings}")));
+    for mention in removed.named_by.iter().flatten() {
+        let Mention { collection, name, needs_attention, sends_email, .. } = mention;
         let kind = match collection.as_str() {
             "directories" => "directory",
             "devices" => "phone",
+            "vmboxes" => "mailbox",
+            "phone_numbers" => "number",
             "resources" => "trunk",
             "connectivity" => "PBX",
             other => other.trim_end_matches('s'),
         };
         lines.push(match needs_attention {
+            _ if *sends_email => format!("the {kind} {name} no longer emails {}", removed.email),
             true => format!("choose somebody else in the {kind} {name}"),
             false if successor.is_some() => format!("updated the {kind} {name}"),
             false => format!("taken out of the {kind} {name}"),

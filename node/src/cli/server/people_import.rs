@@ -47,7 +47,7 @@ pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Resu
     let path = format!("{account}/people/raw?{query}&if_missing={}", wanted.if_missing);
     let file = wanted.spreadsheet.read()?;
     let answer = client.upload(&format!("{path}&preview=true"), file.clone()).await?;
-    let PeopleImport { people, existing, extensions, notes, layout, .. } = read(&answer)?;
+    let PeopleImport { people, existing, extensions, refused, notes, layout, .. } = read(&answer)?;
     check(&layout, json)?;
     if people == 0 && existing > 0 {
         let what = "everybody in the list".to_owned();
@@ -59,7 +59,9 @@ pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Resu
         refuse_duplicates(client, &account, &extensions).await?;
     }
     if !json {
-        let notes: String = notes.iter().map(|note| cell(note) + "\n").collect();
+        let errors = refused.iter().map(|it| format!("row {}: {}", it.row, it.error));
+        let notes = notes.iter().cloned().chain(errors);
+        let notes: String = notes.map(|note| cell(&note) + "\n").collect();
         let (columns, extensions) = (described(&layout), listed(&extensions));
         print(&format!("{columns}\n\n{extensions}\n\n{notes}People in the list: {people}."))?;
         if existing > 0 {
@@ -108,8 +110,13 @@ async fn refuse_duplicates(
 
 fn listed(extensions: &[ImportedExtension]) -> String {
     let mut table = Table::new(["NAME", "EXTENSION"]);
-    for ImportedExtension { name, extension, is_assigned } in extensions {
-        table.row([cell(name), cell(extension) + if *is_assigned { " (new)" } else { "" }]);
+    for ImportedExtension { name, extension, is_assigned, is_refused } in extensions {
+        let remark = match is_assigned {
+            _ if *is_refused => " (refused)",
+            true => " (new)",
+            false => "",
+        };
+        table.row([cell(name), cell(extension) + remark]);
     }
     table.render().trim_end().to_owned()
 }

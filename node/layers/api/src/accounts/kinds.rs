@@ -9,7 +9,9 @@ use fipple_services::runtime::http::lists::Paging;
 use fipple_services::runtime::http::outcome::Failure;
 use fipple_services::runtime::http::route::Access::AccountUser;
 use fipple_services::runtime::http::route::Content::{Data, DataOrUnset, List};
-use fipple_services::runtime::http::route::{BOTH_ROLES, LIST, RECEPTION, Route, account_route};
+use fipple_services::runtime::http::route::{
+    BOTH_ROLES, LIST, RECEPTION, Route, SEARCH, account_route,
+};
 
 use super::handlers;
 use crate::crossbar;
@@ -51,9 +53,9 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
     } else {
         kind_route(kind, Method::GET, &collection, handlers::list, summary).returns(List(schema))
     };
-    let mut list = list.parameters(LIST).paged_by(Paging::StartKey);
+    let mut list = list.parameters(SEARCH).paged_by(Paging::StartKey);
     if kind.name == RECORDING {
-        list = list.describe("Newest first. The parameter `text` finds part of a name or number.");
+        list = list.describe("Newest first, whatever `sort_by` says, and without `total`.");
     }
     let may_lack_fields =
         matches!(kind.naming, Naming::Single(_)) && kind.fields.iter().any(|it| it.is_required);

@@ -15,6 +15,7 @@ mod hours;
 mod logins;
 mod number_formats;
 mod operators;
+mod overrides;
 mod people;
 mod phone_setup;
 mod phones;
@@ -38,6 +39,7 @@ pub(super) fn routes() -> Vec<Route> {
         number_formats::routes(),
         phones::routes(),
         hours::routes(),
+        overrides::routes(),
         carriers::routes(),
         trunk_test::routes(),
         example::routes(),

@@ -2,7 +2,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_pbx::accounts::people::{PersonChange, Saved};
+use fipple_pbx::accounts::people::{PersonChange, Saved, Succession};
 use fipple_pbx::accounts::visitors::Visitor;
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use fipple_rest::account::Person;
@@ -20,6 +20,8 @@ use crate::phones::servers::default_zone;
 const ALL: &str = "/v2/accounts/{account_id}/people";
 const ONE: &str = "/v2/accounts/{account_id}/people/{id}";
 
+const SUCCESSION: &[&str] = &["Successor", "KeepMessages", "PassExtension"];
+
 pub(super) fn routes() -> Vec<Route> {
     let phones = |rest: &str, summary: &str| {
         account_route(Method::POST, &format!("{ONE}/{rest}"), AccountAdmin, set_up_phone, summary)
@@ -27,6 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
     };
     vec![
         account_route(Method::GET, ALL, AccountUser, list, "List the people of the account")
+            .parameters(&["ListText", "ListOrder"])
             .returns(List("Person"))
             .paged_by(Paging::StartKey),
         account_route(Method::PUT, ALL, AccountAdmin, save, "Add a person with phone and mailbox")
@@ -34,8 +37,8 @@ pub(super) fn routes() -> Vec<Route> {
             .takes("PersonSettings")
             .creates("Person"),
         account_route(Method::GET, ONE, AccountUser, get, "Get a person")
-            .describe("With `successor`, `named_by` previews their removal. That is for admins.")
-            .parameters(&["Successor"])
+            .describe("With any parameter, `named_by` previews their removal. That is for admins.")
+            .parameters(SUCCESSION)
             .returns(Data("Person")),
         account_route(Method::PATCH, ONE, AccountAdmin, save, "Change a person")
             .describe("If anything is refused, nothing is changed.")
@@ -43,7 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns(Data("Person")),
         account_route(Method::DELETE, ONE, AccountAdmin, remove, "Remove a person")
             .describe("Takes them out of groups too. `named_by` lists them.")
-            .parameters(&["Successor"])
+            .parameters(SUCCESSION)
             .returns(Data("Person")),
         phones("phones", "Give a person another phone"),
         phones("phones/{device}", "Give a person's phone a new password"),
@@ -55,14 +58,23 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     request.page(&accounts.people(request.rights()?, request.account(), &query).await?)
 }
 
+fn succession(request: &AccountRequest) -> Result<Succession<'_>, Failure> {
+    Ok(Succession {
+        successor: request.parameter("successor"),
+        keeps_messages: request.is_on("keep_messages")?,
+        passes_extension: request.is_on("pass_extension")?,
+    })
+}
+
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let id = request.param("id")?;
     let (rights, account) = (request.rights()?, request.account());
-    let person = match request.parameter("successor") {
-        Some(_) if *rights != Rights::All => return Err(Rejection::Forbidden.into()),
-        Some(successor) => Box::pin(accounts.preview_removal(account, id, successor)).await?,
-        None => accounts.person(rights, account, id).await?,
+    let succession = succession(&request)?;
+    let person = match succession == Succession::default() {
+        true => accounts.person(rights, account, id).await?,
+        false if *rights != Rights::All => return Err(Rejection::Forbidden.into()),
+        false => Box::pin(accounts.preview_removal(account, id, succession)).await?,
     };
     Ok(Success::ok(&person)?.into_response())
 }
@@ -124,8 +136,9 @@ async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     to_the_end(async move {
         let accounts = &request.state.accounts;
         let id = request.param("id")?;
-        let (requester, successor) = (request.requester()?, request.parameter("successor"));
-        let removed = accounts.remove_person(&requester, request.account(), id, successor).await?;
+        let requester = request.requester()?;
+        let succession = succession(&request)?;
+        let removed = accounts.remove_person(&requester, request.account(), id, succession).await?;
         Ok(Success::ok(&removed)?.into_response())
     })
     .await

@@ -18,7 +18,6 @@ use serde_json::{Map, Value, json};
 
 use super::caller_ids::OWN_CALLER_IDS;
 use super::checker::discarded;
-use super::lists::summary;
 use super::numbers::{MAY_ADD, PROVISIONAL, number_of};
 use super::quantities::LIMITS;
 use super::rights::check_from_above;
@@ -73,12 +72,14 @@ pub struct Shown {
 }
 
 /// A page of a list.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Page {
     /// The documents, with the fields that lists show.
     pub entries: Vec<Value>,
     /// The first ID of the next page, if there is one.
     pub next_start_key: Option<String>,
+    /// How many entries all pages have. Only a search counts them.
+    pub total: Option<usize>,
 }
 
 /// The fields of [`AccountExtras`].
@@ -203,7 +204,8 @@ impl Accounts {
         Err(unknown(place).into())
     }
 
-    /// Lists the documents of a kind, sorted by ID. Recordings come newest first.
+    /// Lists the documents of a kind, sorted by ID unless the query searches or sorts. Recordings
+    /// come newest first.
     ///
     /// # Errors
     /// If the disk cannot be read.
@@ -217,8 +219,11 @@ impl Accounts {
         if kind.name == RECORDING {
             return Box::pin(self.list_recordings(rights, (account, kind), query, &|_| true)).await;
         }
+        if query.is_search() {
+            return Box::pin(self.search(rights, (account, kind), query)).await;
+        }
         let database = database_of(account);
-        let mut page = Page { entries: Vec::new(), next_start_key: None };
+        let mut page = Page::default();
         let mut batch = Vec::new();
         if let Some(start) = &query.start_key {
             batch.extend(self.entry(Place { account, kind, id: start }).await?);
@@ -235,10 +240,8 @@ impl Accounts {
                     return Ok(page);
                 }
                 scanned += 1;
-                if is_wanted && query.is_full {
-                    page.entries.push(show(&entry.document, fields));
-                } else if is_wanted {
-                    page.entries.push(summary(kind, &entry.document, fields));
+                if is_wanted {
+                    page.entries.push(query.shown(kind, &entry.document, fields));
                 }
             }
             batch = self
@@ -292,14 +295,18 @@ impl Accounts {
         if kind.name == NUMBER {
             self.check_may_add_numbers(&requester.caller).await?;
         }
-        self.count_new(&requester.caller, &data)?;
+        match requester.scrutiny.is_dry_run {
+            true => self.check_room(&requester.caller)?,
+            false => self.count_new(&requester.caller, &data)?,
+        }
         if let Some(id) = id.filter(|_| kind.name == NUMBER && !PhoneNumber(&data).is_provisional())
             && let Some((holder, true)) = self.holder_of(&requester.caller, id).await?
         {
             let to = Place { account, kind, id };
             return Box::pin(self.move_number(requester, &holder, to, Some(data))).await;
         }
-        self.check_quantity(account, kind).await?;
+        let rehearsed = requester.scrutiny.rehearsed().count(kind.name);
+        self.check_quantity_for(account, kind, rehearsed + 1).await?;
         let id = match (kind.naming, id) {
             (Naming::Single(id), _) => id.to_owned(),
             (Naming::Number, id) => number_of(id.unwrap_or_default())?,
@@ -332,6 +339,7 @@ impl Accounts {
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_site(place.account, &Map::new(), &fields).await?;
         self.check_effects(place, &Map::new(), &fields).await?;
+        self.check_mac(scrutiny, place, [&Map::new(), &fields]).await?;
         self.check_phone_config(place.kind.name, &Map::new(), &fields)?;
         self.check_references(&Rights::All, place, &Map::new(), &fields).await?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
@@ -351,7 +359,7 @@ impl Accounts {
         }
         self.complete(place.account, place.kind.name, None, &mut fields).await?;
         if scrutiny.is_dry_run {
-            return self.rehearse(place, None, fields).await;
+            return self.rehearse(scrutiny, place, None, fields).await;
         }
         // Clients see the key only in this response.
         let key = fields.get(API_KEY).filter(|_| place.kind.name == API_KEY).cloned();
@@ -442,6 +450,7 @@ impl Accounts {
             check_claims(place.kind, &before, &after)?;
             self.check_site(place.account, &before, &after).await?;
             self.check_effects(place, &before, &after).await?;
+            self.check_mac(scrutiny, place, [&before, &after]).await?;
             self.check_phone_config(place.kind.name, &before, &after)?;
             self.check_references(rights, place, &before, &after).await?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
@@ -455,7 +464,7 @@ impl Accounts {
             let renumbering = self.renumbering(place.account, &before, &after).await;
             Box::pin(self.warn_of_lost_numbers(requester, place, &renumbering)).await?;
             if scrutiny.is_dry_run {
-                return self.rehearse(place, Some(&*entry), after).await;
+                return self.rehearse(scrutiny, place, Some(&*entry), after).await;
             }
             self.count_change(&requester.caller, entry.json.len(), &after)?;
             self.count_history(&requester.caller, place, &entry).await?;

@@ -10,17 +10,20 @@ use fipple_cluster::{
     SPEECH_FORMAT,
 };
 use fipple_model::{CallForward, Conference, Device, Document, Fields, Principal, Queue, Trunk};
-use fipple_store::documents::{TYPE_INDEX, database_of};
 
 use super::compat::{needs_speech, new_transcription_service, sip_settings, unsupported_step};
 use super::types::{API_KEY, CALLFLOW, SPEECH};
-use super::{Accounts, Place, Problems, Rejection};
+use super::{Accounts, Place, Problems, Rejection, Scrutiny};
+use crate::followed::{Keys, holders};
 
 /// What is on for a new trunk, once all members have the format.
 const NEW_TRUNK_FLAGS: [(&str, u32); 2] =
     [("filter_headers", SIP_SETTINGS_FORMAT), ("pass_caller_id", CALLER_ID_FORMAT)];
 
-fn mac_of(device: &Fields) -> Option<String> {
+/// What a dry run calls its claims of MAC addresses.
+pub(super) const MAC_INDEX: &str = "mac_address";
+
+pub(super) fn mac_of(device: &Fields) -> Option<String> {
     mac(Device::new("", device).mac_address()?)
 }
 
@@ -119,20 +122,34 @@ impl Accounts {
                 return refuse("default_destination", "invalid", why);
             }
         }
+        Ok(())
+    }
+
+    /// Refuses a new MAC address that another device has.
+    pub(super) async fn check_mac(
+        &self,
+        scrutiny: &Scrutiny,
+        place: Place<'_>,
+        [before, after]: [&Fields; 2],
+    ) -> Result<(), Error> {
         let new = mac_of(after).filter(|new| mac_of(before).as_ref() != Some(new));
-        if new.is_none() || place.kind.name != "device" {
+        let Some(new) = new.filter(|_| place.kind.name == "device") else { return Ok(()) };
+        let first = |keys: &Keys| holders(keys, &new).next().cloned();
+        let stored =
+            match self.inner.macs.look(self.documents(), (place.account, ""), first).await? {
+                Some(id) => self.entry(Place { id: &id, ..place }).await?,
+                None => None,
+            };
+        let stored = stored.map(|other| Document(&other.fields()).name().to_owned());
+        let Some(name) = stored.or_else(|| scrutiny.rehearsed().name_with(&(MAC_INDEX, new)))
+        else {
             return Ok(());
-        }
-        let database = database_of(place.account);
-        let others = self.documents().find_all(&database, TYPE_INDEX, "device").await?;
-        let mut others = others.iter().map(|entry| entry.fields());
-        let Some(other) = others.find(|other| mac_of(other) == new) else { return Ok(()) };
-        let name = Document(&other).name();
+        };
         let why = message!(
             "{0} has it, and a phone is provisioned with one line: let the second extension \
              ring that phone",
             name
         );
-        refuse("mac_address", "unique", why)
+        Err(Rejection::Invalid(Problems::coded("mac_address", "unique", why)).into())
     }
 }

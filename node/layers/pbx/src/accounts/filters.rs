@@ -1,5 +1,6 @@
 //! The query parameters of lists: which page, and which documents.
 
+use fipple_base::message;
 use serde_json::{Map, Value};
 
 use super::{Problems, Rejection};
@@ -26,9 +27,31 @@ pub struct Query {
     pub start_key: Option<String>,
     /// Whether the list has whole documents instead of summaries.
     pub is_full: bool,
-    /// Part of a name or number, in lists of recordings.
+    /// Part of a name or number.
     pub(super) text: String,
+    pub(super) order: Option<Order>,
     pub(super) filters: Vec<Filter>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Order {
+    Name,
+    NameDescending,
+    Extension,
+}
+
+impl Order {
+    fn read(word: &str) -> Result<Self, Rejection> {
+        match word {
+            "name" => Ok(Self::Name),
+            "-name" => Ok(Self::NameDescending),
+            "extension" => Ok(Self::Extension),
+            _ => {
+                let why = message!("must be one of {0}", "name, -name, extension");
+                Err(Rejection::Invalid(Problems::coded("sort_by", "enum", why)))
+            }
+        }
+    }
 }
 
 /// A condition for documents in the list.
@@ -92,6 +115,10 @@ impl Query {
                     query.text.clone_from(value);
                     continue;
                 }
+                "sort_by" => {
+                    query.order = Some(Order::read(value)?);
+                    continue;
+                }
                 "has_key" => has(true),
                 "key_missing" => has(false),
                 "has_value" => filled(true),
@@ -125,6 +152,7 @@ impl Query {
             start_key: None,
             is_full: false,
             text: String::new(),
+            order: None,
             filters: Vec::new(),
         }
     }
@@ -134,6 +162,11 @@ impl Query {
         let (path, values) = ("owner_id".to_owned(), vec![user.to_owned()]);
         self.filters.push(Filter::Is { path, values, wanted: true });
         self
+    }
+
+    /// Whether it needs all documents, to search or sort them.
+    pub(super) fn is_search(&self) -> bool {
+        !self.text.is_empty() || self.order.is_some()
     }
 
     /// Whether a document belongs in the list.

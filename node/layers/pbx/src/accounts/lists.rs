@@ -10,9 +10,17 @@ use fipple_rest::computed::{
 use fipple_store::documents::redacted;
 use serde_json::{Map, Value, json};
 
+use super::collections::show;
 use super::types::{ACCOUNT, RATEDECK, Type, USER};
-use super::webhook_login;
+use super::{Query, webhook_login};
 use crate::rates::Stored;
+
+impl Query {
+    /// A document as this list has it.
+    pub(super) fn shown(&self, kind: &Type, id: &str, fields: Map<String, Value>) -> Value {
+        if self.is_full { show(id, fields) } else { summary(kind, id, fields) }
+    }
+}
 
 /// A document with the fields that lists show.
 pub(super) fn summary(kind: &Type, id: &str, mut fields: Map<String, Value>) -> Value {

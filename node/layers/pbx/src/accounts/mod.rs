@@ -60,6 +60,7 @@ mod recurrence;
 mod references;
 pub mod reviews;
 mod rights;
+mod searching;
 mod second_factor;
 mod secret_urls;
 pub mod sessions;
@@ -114,6 +115,9 @@ pub use token::operator_in;
 pub use tree::Below;
 use unicode_normalization::UnicodeNormalization;
 
+use crate::contacts::ContactNumbers;
+use crate::followed::Followed;
+
 /// The prefix of fields that clients can neither see nor write.
 const PRIVATE: &str = "pvt_";
 
@@ -130,6 +134,9 @@ struct Inner {
     host: Host,
     documents: Documents,
     speech: crate::speech::Speech,
+    contact_numbers: ContactNumbers,
+    /// Devices by their MAC addresses.
+    macs: Followed,
     keys: Mutex<credentials::Keys>,
     rates: Mutex<rate_limits::Rates>,
     feeds: Shares,
@@ -170,6 +177,8 @@ impl Accounts {
             host,
             speech: crate::speech::Speech::new(documents.clone()),
             documents,
+            contact_numbers: ContactNumbers::default(),
+            macs: Followed::new("device", |device, _| Vec::from_iter(effects::mac_of(device))),
             keys: Mutex::default(),
             rates: Mutex::default(),
             feeds: Shares::new("feeds", changes::FEEDS_MAX, 0),
@@ -192,6 +201,10 @@ impl Accounts {
 
     pub(crate) fn speech(&self) -> &crate::speech::Speech {
         &self.inner.speech
+    }
+
+    pub(crate) fn contact_numbers(&self) -> &ContactNumbers {
+        &self.inner.contact_numbers
     }
 
     /// The Unix time in milliseconds.

@@ -137,11 +137,21 @@ impl Accounts {
 
     /// Refuses another document if the account has all that it may have. Two nodes can still each
     /// create the last one at the same time.
-    #[boxed]
     pub async fn check_quantity(&self, account: &str, kind: &Type) -> Result<(), Error> {
+        self.check_quantity_for(account, kind, 1).await
+    }
+
+    /// The same for several `new` documents.
+    #[boxed]
+    pub async fn check_quantity_for(
+        &self,
+        account: &str,
+        kind: &Type,
+        new: usize,
+    ) -> Result<(), Error> {
         let Some(most) = self.most(account).await?.remove(kind.collection) else { return Ok(()) };
-        let wanted = usize::try_from(most).unwrap_or(usize::MAX);
-        if self.count(account, kind, wanted).await? < wanted {
+        let allowed = usize::try_from(most).unwrap_or(usize::MAX);
+        if new == 0 || self.count(account, kind, allowed).await? + new <= allowed {
             return Ok(());
         }
         Err(Rejection::LimitReached { many: kind.many, most }.into())

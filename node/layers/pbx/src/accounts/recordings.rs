@@ -88,7 +88,11 @@ impl Accounts {
                         .iter()
                         .any(|it| it.to_lowercase().contains(&text));
                 if (is_wanted && entries.len() == query.page_size) || scanned == LIST_SCANNED_MAX {
-                    return Ok(Page { entries, next_start_key: Some(position.to_string()) });
+                    return Ok(Page {
+                        entries,
+                        next_start_key: Some(position.to_string()),
+                        total: None,
+                    });
                 }
                 scanned += 1;
                 if is_wanted && query.is_full {
@@ -98,6 +102,6 @@ impl Accounts {
                 }
             }
         }
-        Ok(Page { entries, next_start_key: None })
+        Ok(Page { entries, ..Page::default() })
     }
 }

@@ -63,7 +63,7 @@ impl Accounts {
     /// # Errors
     /// If the disk cannot be read.
     pub async fn accounts(&self, below: Below<'_>, query: &Query) -> Result<Page, Error> {
-        let mut page = Page { entries: Vec::new(), next_start_key: None };
+        let mut page = Page::default();
         let first = query.start_key.clone().unwrap_or_default();
         let (Below::From(top) | Below::Children(top) | Below::Descendants(top)) = below else {
             self.all_accounts(first, query, &mut page).await?;

@@ -179,9 +179,10 @@ impl Accounts {
             ACCOUNT => self.delete_account(requester, place.id, None).await.map(drop),
             // This includes what the other site has given them meanwhile.
             #[cfg(feature = "server")]
-            super::types::USER => {
-                self.remove_person(requester, place.account, place.id, None).await.map(drop)
-            }
+            super::types::USER => self
+                .remove_person(requester, place.account, place.id, Default::default())
+                .await
+                .map(drop),
             _ => self.delete(requester, &Rights::All, place, None).await.map(drop),
         }
     }

@@ -91,6 +91,7 @@ pub fn states_of_carrier(
                 why: why.map(|it| it.value),
                 resource_id: None,
                 is_for_emergencies: None,
+                shows_forwarded_caller: fipple_callflow::shows_forwarded_caller(settings),
             },
         };
         if let Some(problem) = problem(fields, GatewayPosition { account, carrier, index }, None) {

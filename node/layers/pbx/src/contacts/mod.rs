@@ -1,6 +1,6 @@
 //! What calls and phones need from an account's contacts. `accounts/contacts` imports them.
 
-mod names;
+mod numbers;
 
 use fipple_base::Error;
 use fipple_callflow::Privacy;
@@ -9,16 +9,12 @@ use fipple_callflow::number::{account_country, calling_code, is_possible, normal
 use fipple_model::{CdrVariables, Contact};
 use fipple_protocol::Inert;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX};
-pub(crate) use names::CallerNames;
+pub(crate) use numbers::ContactNumbers;
+
+use crate::followed::{BATCH_ROWS, KEYS_MAX};
 
 /// The kind of document.
 pub(crate) const CONTACT: &str = "contact";
-
-/// How many are read at a time. Calls wait for the store meanwhile, for under a millisecond.
-const BATCH_ROWS: usize = 100;
-
-/// The most numbers that are read from an account's contacts: 15 MB in memory, or 1.5 on a router.
-const NUMBERS_MAX: usize = if cfg!(target_pointer_width = "64") { 100_000 } else { 10_000 };
 
 /// How many entries the directory of every desk phone holds.
 pub(crate) const SMALLEST_DIRECTORY: usize = 500;
@@ -64,7 +60,7 @@ pub(crate) async fn directory(
     let account = documents.get(database, database.trim_start_matches(ACCOUNT_DATABASE)).await?;
     let country = &account_country(&account.map(|entry| entry.fields()).unwrap_or_default());
     let (mut entries, mut after) = (Vec::new(), None);
-    while entries.len() < NUMBERS_MAX {
+    while entries.len() < KEYS_MAX {
         let page = documents.find_entries(database, TYPE_INDEX, CONTACT, after, BATCH_ROWS);
         let page = page.await?;
         let Some(last) = page.last() else { break };

@@ -113,7 +113,8 @@ impl Call {
     /// The name that this number had. None in CDRs of earlier releases, and in erased ones.
     pub fn dialed_name(&self) -> Option<&str> {
         let dialers = self.legs.iter().filter(|leg| leg.destination_number == self.dialed());
-        dialers.filter_map(Record::names).find_map(|names| names.dialed.as_deref())
+        let name = dialers.filter_map(Record::names).find_map(|names| names.dialed.as_deref());
+        name.or(self.first().names().map(|_| ""))
     }
 
     /// Whether somebody can have waited for a leg's phone or offers. An application has stopped

@@ -293,6 +293,7 @@ impl Provisioning {
             keys: keys(account, extensions, fields),
             pickup: office.pickup.clone(),
             book: office.book_for(brand),
+            replaces_directory: party.account.replaces_directory(),
             lines: lines.filter_map(|line| Line::parse(line, Some(brand))).collect(),
         }))
     }

@@ -36,6 +36,8 @@ pub(super) struct Phone {
     pub(super) keys: Vec<Key>,
     /// The names and extensions of the company.
     pub(super) book: Vec<(String, String)>,
+    /// Whether the book also replaces the entries that the phone's user has made.
+    pub(super) replaces_directory: bool,
     /// The account's own lines, then the device's.
     pub(super) lines: Vec<Line>,
 }

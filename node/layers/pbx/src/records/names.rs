@@ -82,15 +82,18 @@ pub(super) async fn keep(record: &mut Record, cdr: SwitchCdr<'_>, accounts: &dyn
         names.party = is_known.then(|| Extension::of(&device, user.as_ref()));
         names.documents.insert(record.device.clone(), name_of(&device));
     }
-    for id in steps::documents(cdr, &record.uuid).into_iter().take(DOCUMENTS_MAX) {
+    let visited = steps::documents(cdr, &record.uuid);
+    let has_dialed = !record.is_outbound() || !visited.is_empty();
+    for id in visited.into_iter().take(DOCUMENTS_MAX) {
         let name = read(&id).await.map(|document| name_of(&document));
         names.documents.extend(name.map(|name| (id, name)));
     }
     names.documents.retain(|_, name| !name.is_empty());
-    if !record.is_outbound() {
+    if has_dialed {
         let callflow = accounts.callflow_at(&record.account, &record.destination_number).await;
         names.dialed = Some(callflow.as_ref().map(name_of).unwrap_or_default());
-    } else if facts.kind == LegKind::Pstn {
+    }
+    if record.is_outbound() && facts.kind == LegKind::Pstn {
         let contact = accounts.contact_name(&record.account, record.called_number()).await;
         if let Some(name) = contact {
             record.callee_id_name = name;

@@ -69,7 +69,7 @@ pub(crate) use self::key_states::{KeyStates, Lamp};
 use crate::accounts::Rejection;
 use crate::ancestors::Chains;
 use crate::carriers::{Carriers, caller_forms};
-use crate::contacts::{self, CallerNames};
+use crate::contacts::{self, ContactNumbers};
 use crate::emergency_callback::EmergencyCaller;
 use crate::events::Events;
 use crate::media::Sounds;
@@ -104,7 +104,7 @@ pub struct Router {
     /// With the country or time zone by which the numbers were read.
     routings: PerAccount<(String, Arc<Routing>)>,
     emergency_callers: PerAccount<Arc<[EmergencyCaller]>>,
-    caller_names: CallerNames,
+    contacts: ContactNumbers,
     starts: Starts,
     /// The folder for recordings on each switch, and the run of the switch that has named it.
     folders: Mutex<BTreeMap<String, (u64, String)>>,
@@ -116,7 +116,7 @@ pub struct Router {
 impl Router {
     pub(crate) fn new(
         host: Host,
-        documents: Documents,
+        (documents, contacts): (Documents, ContactNumbers),
         (carriers, rates): (Carriers, Rates),
         keys: KeyStates,
         (sounds, speech): (Sounds, Speech),
@@ -139,7 +139,7 @@ impl Router {
             programs,
             routings: PerAccount::new(programs::ROUTINGS_KEPT),
             emergency_callers: PerAccount::new(programs::ROUTINGS_KEPT),
-            caller_names: CallerNames::default(),
+            contacts,
             starts,
             folders,
             voices,
@@ -398,7 +398,7 @@ impl Router {
             };
         let contact_name = match call.origin.device.as_str() {
             "" => {
-                Box::pin(self.caller_names.of(&self.documents, &program.account, &caller_number))
+                Box::pin(self.contacts.name_of(&self.documents, &program.account, &caller_number))
                     .await
             }
             _ => None,

@@ -124,7 +124,7 @@ impl Numbers for Router {
 
     async fn contact_name(&self, account: &str, number: &str) -> Option<String> {
         let account = self.account(account).await.ok()?;
-        Box::pin(self.caller_names.of(&self.documents, &account, number)).await
+        Box::pin(self.contacts.name_of(&self.documents, &account, number)).await
     }
 
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {

@@ -1,5 +1,7 @@
 //! Downloads the audio of a `play` step, under the address guard of webhooks.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use fipple_base::address::without_credentials;
@@ -7,6 +9,7 @@ use fipple_base::external::Problem;
 use fipple_base::fair_share::Who;
 use fipple_base::http_client::Body;
 use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_base::outages::Kind;
 use fipple_pbx::media::{SOUND_MAX_BYTES, wav};
 use hyper::header::{CACHE_CONTROL, LOCATION};
@@ -36,18 +39,25 @@ const SHORT_MAX_BYTES: usize = 256 * 1024;
 impl Synthesizer {
     pub(super) async fn downloaded(&self, account: &str, url: &str) -> Outcome {
         let (own, owner, address) = (self.clone(), account.to_owned(), url.to_owned());
+        let has_arrived = Arc::new(AtomicBool::new(false));
+        let arrival = has_arrived.clone();
         let make = async move {
-            let audio = timeout(DOWNLOAD_TIMEOUT, own.fetch(&owner, address)).await;
-            audio.map_err(|_| Problem::TimedOut)?
+            let audio = timeout(DOWNLOAD_TIMEOUT, own.fetch(&owner, address, &arrival)).await;
+            audio.map_err(|_| Problem::Later(late(&arrival)))?
         };
         let outcome = timeout(CALLER_WAIT, self.cache.get(Key::of(&[account, url]), make)).await;
-        let outcome = outcome.unwrap_or_else(|_| Err(Problem::TimedOut.message()));
+        let outcome = outcome.unwrap_or_else(|_| Err(late(&has_arrived)));
         let outage = Kind::Audio.of(account, &without_credentials(url));
         self.outbox.outages.note_coded(outage, outcome.as_ref().err().cloned());
         outcome
     }
 
-    async fn fetch(&self, account: &str, mut url: String) -> Result<(Vec<u8>, Duration), Problem> {
+    async fn fetch(
+        &self,
+        account: &str,
+        mut url: String,
+        has_arrived: &AtomicBool,
+    ) -> Result<(Vec<u8>, Duration), Problem> {
         let _share = self.downloads.turn(Who::Account(account.to_owned())).await;
         for _ in 0..=REDIRECTS_MAX {
             let (target, uri) = target(&url)?;
@@ -66,6 +76,7 @@ impl Synthesizer {
                         SOUND_MAX_BYTES
                     );
                     let file = Vec::from(body.ok_or(Problem::Final(why))?);
+                    has_arrived.store(true, Ordering::Relaxed);
                     let converted = match file.len() {
                         ..=SHORT_MAX_BYTES => self.sounds.converted_at_once(file).await,
                         _ => self.sounds.converted(account, file).await,
@@ -76,6 +87,14 @@ impl Synthesizer {
             }
         }
         Err(Problem::Final(message!("the server redirects more than {0} times", REDIRECTS_MAX)))
+    }
+}
+
+/// Says whether the server or this node has taken too long.
+fn late(has_arrived: &AtomicBool) -> Message {
+    match has_arrived.load(Ordering::Relaxed) {
+        true => message!("the audio has arrived, but is not converted yet"),
+        false => Problem::TimedOut.message(),
     }
 }
 

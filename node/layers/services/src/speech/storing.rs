@@ -27,6 +27,11 @@ use super::service::Service;
 /// An editor saves several documents in a row.
 const SETTLING: Duration = Duration::from_millis(300);
 
+/// An import changes an account for minutes. After each survey, changes wait this many times as long
+/// as it took, so that surveys cost a large account no greater share than a small one.
+const REST_FACTOR: u32 = 20;
+const REST_MAX: Duration = Duration::from_secs(30);
+
 /// How long each member leaves the work to the one before it. Each new rendering starts this anew.
 const TURN: Duration = Duration::from_secs(30);
 
@@ -89,7 +94,10 @@ impl Synthesizer {
         // When to look at each account, and the pause after its next failure.
         let mut due: BTreeMap<String, (Instant, Duration)> = BTreeMap::new();
         let mut unneeded: BTreeMap<String, Unneeded> = BTreeMap::new();
+        // Until when changes of each account wait.
+        let mut rests: BTreeMap<String, Instant> = BTreeMap::new();
         loop {
+            rests.retain(|_, until| *until > Instant::now());
             changed.borrow_and_update();
             let (next, places) = documents.changed_since(count);
             match self.affected(places).await {
@@ -98,6 +106,7 @@ impl Synthesizer {
                     for (account, is_progress) in accounts {
                         let Some(rank) = self.rank(&account) else { continue };
                         let at = Instant::now() + SETTLING + TURN * rank;
+                        let at = rests.get(&account).map_or(at, |until| at.max(*until));
                         let known = due.get(&account).map_or(at, |(known, _)| at.min(*known));
                         if rank > 0 || !is_progress {
                             due.insert(account, (if is_progress { at } else { known }, RETRY_MIN));
@@ -127,7 +136,8 @@ impl Synthesizer {
                 _ = changed.changed() => continue,
             }
             let mut waiting = unneeded.remove(&account).unwrap_or_default();
-            let outcome = Box::pin(self.store_some(&account, &mut waiting)).await;
+            let rest = rests.entry(account.clone()).or_insert_with(Instant::now);
+            let outcome = Box::pin(self.store_some(&account, &mut waiting, rest)).await;
             let deletion_at = waiting.values().min().map(|since| *since + UNNEEDED_FOR);
             unneeded.extend(deletion_at.map(|_| (account.clone(), waiting)));
             match outcome {
@@ -237,13 +247,14 @@ impl Synthesizer {
     }
 
     /// Renders the next few texts. Returns whether nothing is left.
-    async fn store_some(&self, account: &str, unneeded: &mut Unneeded) -> Result<bool, Message> {
+    async fn store_some(&self, account: &str, unneeded: &mut Unneeded, rests_until: &mut Instant) -> Result<bool, Message> {
         let known = std::mem::take(unneeded);
         if self.engine(account).await.is_none() {
             return Ok(true);
         }
         let failed = |error: Error| error.message();
         let Some(survey) = self.survey(account).await.map_err(failed)? else { return Ok(true) };
+        *rests_until = Instant::now() + REST_MAX.min(survey.begun.elapsed() * REST_FACTOR);
         let (is_first, mut texts) = (self.rank(account) == Some(0), survey.texts.clone());
         texts.retain(|text| self.is_outdated(&survey, text, is_first));
         // Callers miss a text without audio more than a better voice.

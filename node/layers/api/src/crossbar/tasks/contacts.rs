@@ -38,11 +38,14 @@ pub(super) fn route() -> Route {
 }
 
 async fn import(request: AccountRequest) -> Result<Response, Failure> {
-    let (shown, found) = read(&request, request.upload(FILE_MAX_BYTES).await?).await?;
+    let (mut shown, found) = read(&request, request.upload(FILE_MAX_BYTES).await?).await?;
+    let accounts = &request.state.accounts;
+    let place @ (account, kind) = (request.account(), kind(CONTACTS)?);
     if !request.is_on("preview")? {
-        let ((_, changes), requester) = (found?, request.requester()?.unchecked());
-        let place = (request.account(), kind(CONTACTS)?);
-        request.state.accounts.save_contacts(&requester, place, &changes).await?;
+        let (_, changes) = found?;
+        accounts.save_contacts(&request.requester()?.unchecked(), place, &changes).await?;
+    } else if let Err(error) = accounts.check_quantity_for(account, kind, shown.new).await {
+        shown.value.layout.problem = Some(reason(error).into_part(&mut shown.codes));
     }
     Ok(Success::coded(shown)?.into_response())
 }

@@ -10,14 +10,14 @@ use fipple_model::{Document, full_name};
 use fipple_pbx::accounts::people::list::{Entry, List, extension_in, wanted};
 use fipple_pbx::accounts::people::systems::MEANINGS;
 use fipple_pbx::accounts::people::{Roster, is_duplicate};
-use fipple_rest::account::{ImportedExtension, PeopleImport};
+use fipple_rest::account::{ImportedExtension, PeopleImport, RefusedRow};
 use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::accounts::spreadsheets::{self, choices};
 use fipple_services::runtime::http::outcome::{Failure, Success};
 use fipple_services::runtime::http::route::Access::AccountAdmin;
 use fipple_services::runtime::http::route::Content::Data;
 use fipple_services::runtime::http::route::{Route, account_route};
-use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout};
+use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout, Omissions};
 
 use super::failures::reason;
 use super::run::{Line, Run};
@@ -40,19 +40,58 @@ pub(super) fn columns() -> Vec<String> {
 async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let (mut shown, entries) = read(&request, request.upload(FILE_MAX_BYTES).await?).await?;
     let is_all_there = shown.people == 0 && shown.existing > 0;
-    if !request.is_on("preview")? && !is_all_there {
-        // Otherwise a row that fails would shift the extensions of those below it.
-        let mut entries = entries?;
-        for (entry, own) in entries.iter_mut().zip(&shown.extensions).filter(|it| it.1.is_assigned)
-        {
-            entry.insert("extension", own.extension.clone());
+    if request.is_on("preview")? {
+        if let Ok(entries) = pinned(entries, &shown) {
+            Box::pin(rehearse(&request, &entries, &mut shown)).await?;
         }
-        let task = create(&request, (PEOPLE, CREATE), input(&entries)?).await?;
+    } else if !is_all_there {
+        let task = create(&request, (PEOPLE, CREATE), input(&pinned(entries, &shown)?)?).await?;
         let id = Document::of(&task).id();
         begin(&request, id).await?;
         shown.value.task_id = Some(id.to_owned());
     }
     Ok(Success::coded(shown)?.into_response())
+}
+
+/// Gives entries the extensions that were shown. Otherwise a row that fails would shift those below
+/// it.
+fn pinned(
+    entries: Result<Vec<Entry>, Failure>,
+    shown: &PeopleImport,
+) -> Result<Vec<Entry>, Failure> {
+    let mut entries = entries?;
+    for (entry, own) in entries.iter_mut().zip(&shown.extensions).filter(|it| it.1.is_assigned) {
+        entry.insert("extension", own.extension.clone());
+    }
+    Ok(entries)
+}
+
+/// Adds the people as their task would, but in a dry run, and notes the rows that fail.
+async fn rehearse(
+    request: &AccountRequest,
+    entries: &[Entry],
+    Coded { value: shown, codes }: &mut Coded<PeopleImport>,
+) -> Result<(), Failure> {
+    if entries.is_empty() {
+        return Ok(());
+    }
+    let run = Run {
+        state: request.state.clone(),
+        requester: request.requester()?.rehearsing(),
+        account: request.account().to_owned(),
+        id: String::new(),
+    };
+    let mut people = People::of(&run, &input(entries)?.file).await?;
+    let mut omissions = Omissions::naming_all();
+    for (index, person) in shown.extensions.iter_mut().enumerate().take(people.count()) {
+        let Line { row, outcome: Err(why) } = people.add(&run, index).await else { continue };
+        omissions.add("Rows with errors are left out", &row);
+        person.is_refused = true;
+        let error = why.into_part(codes);
+        shown.refused.push(RefusedRow { row, name: person.name.clone(), error });
+    }
+    shown.notes.extend(omissions.notes().map(|note| note.into_part(codes)));
+    Ok(())
 }
 
 /// How a file is read, and its people.
@@ -135,6 +174,7 @@ async fn extensions(
             name: name_in(entry),
             extension: own.cloned().or_else(|| free.next()).unwrap_or_default(),
             is_assigned: own.is_none(),
+            is_refused: false,
         }
     };
     Ok(entries.iter().map(person).collect())

@@ -125,6 +125,7 @@ impl Accounts {
             return Ok(());
         }
         found.extend(Box::pin(self.findings(place, after)).await?);
+        found.retain(|it| it.rule != "dangling" || !scrutiny.rehearsed().has(&it.cause));
         let written = (place.account, place.kind.name);
         found.extend(
             Box::pin(self.speech().findings(written, before.unwrap_or(no_fields()), after)).await,

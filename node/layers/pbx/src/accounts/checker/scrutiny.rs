@@ -1,11 +1,12 @@
 //! What a request wants done about warnings, and those that it has caused.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use fipple_base::message;
 use fipple_callflow::schema::{Finding, advice};
 use fipple_cluster::net::Locked;
 
+use super::rehearsal::Rehearsed;
 use crate::accounts::{Problems, Rejection, Requester};
 
 /// The most warnings in a response. Nobody reads more before fixing the first ones.
@@ -22,12 +23,18 @@ pub struct Scrutiny {
     /// Whether nothing is written.
     pub is_dry_run: bool,
     warnings: Option<Arc<Mutex<Vec<Finding>>>>,
+    rehearsed: Arc<Mutex<Rehearsed>>,
 }
 
 impl Scrutiny {
     /// For a client's request.
     pub fn new(is_strict: bool, is_dry_run: bool) -> Self {
-        Self { is_strict, is_dry_run, warnings: Some(Arc::default()) }
+        Self { is_strict, is_dry_run, warnings: Some(Arc::default()), rehearsed: Arc::default() }
+    }
+
+    /// What a dry run has created so far.
+    pub(in crate::accounts) fn rehearsed(&self) -> MutexGuard<'_, Rehearsed> {
+        self.rehearsed.locked()
     }
 
     /// Whether anybody learns of warnings.
@@ -85,7 +92,12 @@ impl Requester {
     /// For writes that follow from one that was checked, or undo it. They cause no warnings, so a
     /// strict request is not refused halfway.
     pub fn unchecked(&self) -> Self {
-        let scrutiny = Scrutiny { is_dry_run: self.scrutiny.is_dry_run, ..Scrutiny::default() };
+        let scrutiny = Scrutiny { is_strict: false, warnings: None, ..self.scrutiny.clone() };
         Self { scrutiny, ..self.clone() }
+    }
+
+    /// For a preview of the writes that this request would make.
+    pub fn rehearsing(&self) -> Self {
+        Self { scrutiny: Scrutiny::new(self.scrutiny.is_strict, true), ..self.clone() }
     }
 }

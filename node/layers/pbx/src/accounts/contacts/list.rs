@@ -17,6 +17,9 @@ const CONTACTS_MAX: usize = 10_000;
 const NAME_MAX: usize = 128;
 const NUMBER_MAX: usize = 35;
 
+/// The longest area code, with the plus and the country code before it.
+const AREA_CODE_MAX: usize = 9;
+
 /// The meanings of columns with numbers, and their fields.
 const NUMBERS: [(&str, &str); 3] =
     [("phone number", "number"), ("mobile number", "mobile"), ("fax number", "fax")];
@@ -38,10 +41,11 @@ impl List {
         country: &str,
         layout: &mut Layout,
     ) -> Result<Self, Message> {
-        let mut reader = Reader { country, ..Reader::default() };
+        let mut reader =
+            Reader { country, omissions: Omissions::naming_all(), ..Reader::default() };
         fipple_sheet::import_coded(file, choices, &mut reader, layout)?;
         let Reader { mut list, omissions, .. } = reader;
-        list.notes.extend(omissions.notes());
+        list.notes.extend(fipple_sheet::encoding_note(file).into_iter().chain(omissions.notes()));
         match list.contacts.is_empty() {
             true => Err("no row has a name and a phone number: say what the columns are with \
                          --column"
@@ -198,7 +202,7 @@ impl Reader<'_> {
             .flat_map(|(field, at)| numbers_in(row.cell(at)).map(move |it| (field, it)));
         let mut has_public_number = false;
         for (field, written) in all.by_ref().take(NUMBERS_PER_CONTACT) {
-            let (number, rest) = split_number(written);
+            let (number, rest) = split_number(written, self.country);
             let canonical = canonical(number, self.country);
             if written.to_ascii_uppercase().contains("E+") {
                 reasons.push("Numbers that a spreadsheet has rounded are left out");
@@ -226,10 +230,14 @@ fn numbers_in(cell: &str) -> impl Iterator<Item = &str> {
 }
 
 /// A number, and the extension or remark that follows it.
-fn split_number(written: &str) -> (&str, &str) {
+fn split_number<'a>(written: &'a str, country: &str) -> (&'a str, &'a str) {
     let written = whole_number(written.trim_start_matches('\'').trim_start_matches("tel:"));
     let end = written.find(|c: char| c.is_alphabetic() || ",;".contains(c));
-    let (number, rest) = written.split_at(end.unwrap_or(written.len()));
+    // A slash follows an area code, or a whole number as in 030 5550111 / -12.
+    let mut slashes = written.match_indices('/').map(|(at, _)| at);
+    let slash = slashes.find(|at| canonical(&written[..*at], country).len() > AREA_CODE_MAX);
+    let (number, rest) =
+        written.split_at(end.into_iter().chain(slash).min().unwrap_or(written.len()));
     // The letters of 1-800-FLOWERS are part of the number.
     match number.ends_with('-') {
         true => (written, ""),

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::collections::Edit;
 use super::types::Type;
-use super::{Accounts, Place, Rejection, Requester, Rights};
+use super::{Accounts, Place, Requester, Rights};
 
 /// How many contacts share a write to the disk. Other requests wait meanwhile.
 const BATCH: usize = 50;
@@ -21,7 +21,7 @@ impl Accounts {
     /// Writes contacts for somebody who may edit them. After an error, those before it stay.
     ///
     /// # Errors
-    /// [`Rejection`], or if the documents cannot be written.
+    /// [`super::Rejection`], or if the documents cannot be written.
     pub async fn save_contacts(
         &self,
         requester: &Requester,
@@ -29,11 +29,7 @@ impl Accounts {
         changes: &[Change],
     ) -> Result<(), Error> {
         let new = changes.iter().filter(|change| change.is_new).count();
-        if let Some(most) = self.most(account).await?.remove(kind.collection).filter(|_| new > 0)
-            && (self.count(account, kind, usize::MAX).await? + new) as u64 > most
-        {
-            return Err(Rejection::LimitReached { many: kind.many, most }.into());
-        }
+        self.check_quantity_for(account, kind, new).await?;
         for batch in changes.chunks(BATCH) {
             let mut writes = Vec::new();
             for change in batch {

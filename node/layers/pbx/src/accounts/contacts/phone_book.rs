@@ -95,7 +95,7 @@ impl PhoneBook {
 
     /// One change for each contact that a list adds or extends. The list gets further notes.
     pub fn changes_for(mut self, list: &mut List) -> Vec<Change> {
-        let (mut all, mut omissions) = (BTreeMap::new(), Omissions::default());
+        let (mut all, mut omissions) = (BTreeMap::new(), Omissions::naming_all());
         for (row, contact) in &list.contacts {
             match self.change_for(contact.clone()) {
                 Ok(change) if change.fields.is_empty() => {}

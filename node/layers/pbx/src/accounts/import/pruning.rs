@@ -128,7 +128,7 @@ impl Accounts {
             }
         };
         let drafted: BTreeSet<_> = plan.drafts.iter().map(|draft| draft.id()).collect();
-        for stored in self.referrers(account, |_, reference| is_use(reference)).await? {
+        for stored in self.referrers(account, &[], |_, reference| is_use(reference)).await? {
             let id = stored.id.as_str();
             if !ids.contains(id) && !drafted.contains(id) && !id.starts_with(BROWSER_DEVICE) {
                 add(stored.kind, &stored.name, &stored.references);

@@ -15,8 +15,16 @@ pub(in crate::accounts) struct Draft<'a> {
     pub(super) accounts: &'a Accounts,
     requester: &'a Requester,
     account: &'a str,
-    /// What was written, with its fields before that; none if it is new.
-    written: Vec<(&'static Type, String, Option<Fields>)>,
+    written: Vec<Written>,
+}
+
+struct Written {
+    kind: &'static Type,
+    id: String,
+    /// None if it is new.
+    before: Option<Fields>,
+    /// As clients see it.
+    after: Fields,
 }
 
 pub(in crate::accounts) fn fields(value: Value) -> Fields {
@@ -49,19 +57,26 @@ impl<'a> Draft<'a> {
             None => accounts.create(requester, all, account, kind, None, change).await?,
         };
         let id = fipple_model::Document::of(&shown.data).id().to_owned();
-        self.written.push((kind, id.clone(), present.map(|(_, before)| before.clone())));
+        let before = present.map(|(_, before)| before.clone());
+        self.written.push(Written { kind, id: id.clone(), before, after: fields(shown.data) });
         Ok(id)
     }
 
-    /// The kinds and IDs of the documents so far.
-    pub(super) fn written(&self) -> Vec<(&'static Type, String)> {
-        self.written.iter().map(|(kind, id, _)| (*kind, id.clone())).collect()
+    /// The kinds, IDs and public fields of the documents so far.
+    pub(super) fn written(&self) -> Vec<(&'static Type, String, Fields)> {
+        self.written.iter().map(|it| (it.kind, it.id.clone(), it.after.clone())).collect()
     }
 
     /// Takes everything back if the result is an error.
     pub(in crate::accounts) async fn finish<T>(self, result: Result<T, Error>) -> Result<T, Error> {
         let Self { accounts, requester, account, written } = self;
-        for (kind, id, before) in written.into_iter().rev().filter(|_| result.is_err()) {
+        for Written { kind, id, before, .. } in
+            written.into_iter().rev().filter(|_| result.is_err())
+        {
+            if requester.scrutiny.is_dry_run {
+                requester.scrutiny.rehearsed().remove(&id);
+                continue;
+            }
             let (action, edit) = match before {
                 Some(before) => ("replace", fipple_crdt::Edit::Replace(before)),
                 None => ("delete", fipple_crdt::Edit::Delete),

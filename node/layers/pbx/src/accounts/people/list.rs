@@ -43,10 +43,10 @@ impl List {
     /// # Errors
     /// What is wrong with the file, and what to do. `layout` is filled in then too.
     pub fn read(file: &[u8], choices: &Choices, layout: &mut Layout) -> Result<Self, Message> {
-        let mut reader = Reader::default();
+        let mut reader = Reader { omissions: Omissions::naming_all(), ..Reader::default() };
         fipple_sheet::import_coded(file, choices, &mut reader, layout)?;
         let Reader { mut list, omissions, .. } = reader;
-        list.notes.extend(omissions.notes());
+        list.notes.extend(fipple_sheet::encoding_note(file).into_iter().chain(omissions.notes()));
         match list.entries.is_empty() {
             true => Err("the list has no people below its headings".into()),
             false => Ok(list),
@@ -110,6 +110,8 @@ struct Reader {
     candidates: Vec<Candidate>,
     /// The questions about those of earlier sheets.
     doubts: Vec<Message>,
+    /// The places and names of the columns that the user has not ruled out, until they have a value.
+    watched: Vec<(usize, String)>,
 }
 
 impl Importer<Message> for Reader {
@@ -147,8 +149,10 @@ impl Importer<Message> for Reader {
         }
         self.is_foreign = system.is_foreign();
         self.doubts = self.end();
+        self.watched.clear();
         for (at, heading) in headings.iter().enumerate().filter(|_| !system.is_foreign()) {
             let name = if heading.is_empty() { letter(at) } else { quoted(heading) };
+            self.watched.extend(chosen[at].is_none().then(|| (at, name.clone())));
             let candidate = Candidate { at, name, ..Candidate::default() };
             self.candidates.extend(chosen[at].is_none().then_some(candidate));
         }
@@ -194,6 +198,7 @@ impl Importer<Message> for Reader {
         }
         let unused = self.candidates.iter_mut().filter(|it| self.columns[it.at].meaning == UNUSED);
         unused.for_each(|candidate| candidate.sample(row));
+        self.watch(row);
         self.name(&mut entry);
         if self.is_foreign {
             self.adapt(&mut entry, &place);
@@ -221,6 +226,15 @@ impl Reader {
     fn leave_out(&mut self, what: &'static str, place: &str) -> Result<(), Message> {
         self.omissions.add(what, place);
         Ok(())
+    }
+
+    /// Reports each unused column that has a value.
+    fn watch(&mut self, row: &Row) {
+        for (at, name) in self.watched.extract_if(.., |(at, _)| !row.cell(*at).is_empty()) {
+            if self.columns[at].meaning == UNUSED {
+                self.list.notes.push(message!("The column {0} is not used.", name));
+            }
+        }
     }
 
     /// `Number` can have extensions, and `Phone` can have numbers instead of yes or no.

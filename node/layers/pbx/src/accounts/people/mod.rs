@@ -2,8 +2,9 @@
 //!
 //! A person is no document of its own. `office` finds the documents that belong together,
 //! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
-//! `handover` deals with what refers to them.
+//! `handover` deals with what refers to them, and `addresses` with what sends them email.
 
+mod addresses;
 pub(crate) mod colleagues;
 pub(super) mod draft;
 mod handover;
@@ -17,17 +18,20 @@ pub mod systems;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
 use fipple_model::Document;
 use fipple_rest::account::Person;
+use handover::Heir;
 use office::Office;
 pub(crate) use phones::PhoneLogin;
+pub use removal::Succession;
 pub use saving::{PersonChange, Roster, Saved};
 use serde_json::json;
 
-use super::types::{Type, type_of_collection};
+use super::searching::Matches;
+use super::types::{Type, USER, type_of_collection};
 use super::{Accounts, Page, Query, Rejection, Rights, is_same_name};
 
 fn kind(collection: &str) -> Result<&'static Type, Rejection> {
@@ -76,8 +80,21 @@ impl Accounts {
         account: &str,
         query: &Query,
     ) -> Result<Page, Error> {
-        let page = self.list(rights, account, kind("users")?, query).await?;
         let office = Office::read(self, account).await?;
+        if query.is_search() {
+            let mut matches = Matches::new(query, self.country(account).await?);
+            let is_listed = |id: &str| {
+                let user = &office.users[id];
+                rights.covers(USER, id, user) && query.admits(user)
+            };
+            let people = office.people(is_listed).into_iter();
+            let mut all: BTreeMap<_, _> = people.map(|it| (it.id, json!(it.shown()))).collect();
+            all.iter().for_each(|(id, person)| matches.offer(id, Document::of(person).0));
+            let (ids, page) = matches.into_page()?;
+            let entries = ids.iter().filter_map(|id| all.remove(id.as_str())).collect();
+            return Ok(Page { entries, ..page });
+        }
+        let page = self.list(rights, account, kind("users")?, query).await?;
         let ids: BTreeSet<_> = page.entries.iter().map(|user| Document::of(user).id()).collect();
         let people = office.people(|id| ids.contains(id));
         let entries = people.iter().map(|person| json!(person.shown())).collect();
@@ -96,7 +113,8 @@ impl Accounts {
         let person = office.person(id)?;
         let mut shown = person.shown();
         if *rights == Rights::All {
-            shown.named_by = Some(self.handover(account, &office, &person, None).await?.mentions);
+            shown.named_by =
+                Some(self.handover(account, &office, &person, &Heir::default()).await?.mentions);
         }
         Ok(shown)
     }

@@ -26,6 +26,8 @@ pub(super) struct Office {
     pub(super) callflows: Documents,
     /// The account, then those above it.
     chain: Vec<Fields>,
+    /// The numbers and SIP usernames that any of them has had since they were read.
+    used: BTreeSet<String>,
 }
 
 pub(super) struct Person<'a> {
@@ -66,8 +68,6 @@ pub(super) fn is_outside(number: &str) -> bool {
 
 impl Office {
     pub(super) async fn read(accounts: &Accounts, account: &str) -> Result<Self, Error> {
-        let all =
-            async |collection| accounts.all_of(&Rights::All, account, kind(collection)?).await;
         let own = accounts.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
         let mut chain = vec![own.clone()];
         for id in Account::new(account, &own).ancestors() {
@@ -76,13 +76,16 @@ impl Office {
                 chain.push(above.fields());
             }
         }
-        Ok(Self {
-            users: all("users").await?,
-            devices: all("devices").await?,
-            mailboxes: all("vmboxes").await?,
-            callflows: all("callflows").await?,
-            chain,
-        })
+        let [users, devices, mailboxes, callflows] = Default::default();
+        let mut office =
+            Self { users, devices, mailboxes, callflows, chain, used: BTreeSet::new() };
+        for collection in ["users", "devices", "vmboxes", "callflows"] {
+            let kind = kind(collection)?;
+            for (id, fields) in accounts.all_of(&Rights::All, account, kind).await? {
+                office.note(kind, id, fields);
+            }
+        }
+        Ok(office)
     }
 
     pub(super) fn person<'a>(&'a self, id: &'a str) -> Result<Person<'a>, Rejection> {
@@ -128,6 +131,9 @@ impl Office {
 
     /// The name of the callflow or mailbox that has a number, unless it is this person's.
     pub(super) fn holder(&self, number: &str, person: Option<&Person<'_>>) -> Option<&str> {
+        if !self.has_used(number) {
+            return None;
+        }
         let own = person.into_iter().flat_map(|person| [person.callflow, person.mailbox]);
         let own: Vec<_> = own.flatten().map(|(id, _)| id).collect();
         let callflows = self.callflows.iter().filter(|(_, one)| Callflow(one).has_number(number));
@@ -141,27 +147,28 @@ impl Office {
         )
     }
 
-    /// Takes a document that has just been written.
-    pub(super) fn note(&mut self, kind: &Type, id: &str, fields: Fields) {
-        let all = match kind.collection {
-            "users" => &mut self.users,
-            "devices" => &mut self.devices,
-            "vmboxes" => &mut self.mailboxes,
-            _ => &mut self.callflows,
+    /// Takes a document that has just been read or written.
+    pub(super) fn note(&mut self, kind: &Type, id: String, fields: Fields) {
+        let (all, used) = match kind.collection {
+            "users" => (&mut self.users, Vec::new()),
+            "devices" => {
+                (&mut self.devices, Vec::from_iter(Device::new(&id, &fields).sip_username()))
+            }
+            "vmboxes" => (&mut self.mailboxes, vec![Mailbox::new(&id, &fields).number()]),
+            _ => (&mut self.callflows, Callflow(&fields).numbers().collect()),
         };
-        all.insert(id.to_owned(), fields);
+        self.used.extend(used.into_iter().map(str::to_owned));
+        all.insert(id, fields);
     }
 
-    /// What a new extension must differ from.
-    pub(super) fn numbers_and_logins(&self) -> BTreeSet<&str> {
-        let callflows = self.callflows.values().flat_map(|it| Callflow(it).numbers());
-        let mailboxes = self.mailboxes.iter().map(|(id, it)| Mailbox::new(id, it).number());
-        let logins = self.devices.iter().filter_map(|(id, it)| Device::new(id, it).sip_username());
-        callflows.chain(mailboxes).chain(logins).collect()
+    /// Whether a new extension must differ from this.
+    pub(super) fn has_used(&self, number: &str) -> bool {
+        self.used.contains(number)
     }
 
     pub(super) fn has_sip_username(&self, name: &str) -> bool {
-        self.devices.iter().any(|(id, device)| Device::new(id, device).sip_username() == Some(name))
+        let mut devices = self.devices.iter().map(|(id, device)| Device::new(id, device));
+        self.has_used(name) && devices.any(|device| device.sip_username() == Some(name))
     }
 }
 
@@ -170,8 +177,11 @@ impl Person<'_> {
         self.callflow.into_iter().flat_map(|(_, callflow)| Callflow(callflow).numbers())
     }
 
+    /// Of several, the one that colleagues see: another may be that of a predecessor.
     pub(super) fn extension(&self) -> Option<&str> {
-        self.numbers().filter(|number| !is_outside(number)).min_by_key(|one| (one.len(), *one))
+        let shown = self.user.settings().caller_id("internal").number;
+        let extensions = self.numbers().filter(|number| !is_outside(number));
+        extensions.min_by_key(|one| (*one != shown, one.len(), *one))
     }
 
     /// The step for calls that the phones do not answer.

@@ -2,26 +2,52 @@
 
 use fipple_base::{Error, message};
 use fipple_callflow::schema::Finding;
-use fipple_crdt::Write;
+use fipple_crdt::{Edit, Write};
 use fipple_model::{Fields, Mailbox};
 use fipple_rest::account::{self as rest, DeletedDocument};
-use fipple_store::documents::database_of;
+use fipple_store::documents::{MAILBOX_INDEX, database_of};
+use serde_json::json;
 
+use super::draft::fields;
+use super::handover::Heir;
 use super::kind;
-use super::office::{Office, Person, owned};
+use super::office::{Office, owned};
 use super::saving::invalid;
 use crate::accounts::reviews::Named;
 use crate::accounts::{Accounts, Place, Rejection, Requester, Rights};
 
-fn successor_of<'a>(office: &'a Office, id: &str, other: &'a str) -> Result<Person<'a>, Error> {
-    let found = office.person(other).ok().filter(|it| it.id != id && it.extension().is_some());
-    found.ok_or_else(|| {
-        invalid("successor", "invalid", "must be another person who has an extension")
-    })
+/// What becomes of the things that a person leaves behind.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Succession<'a> {
+    /// The ID of the person who takes their place.
+    pub successor: Option<&'a str>,
+    /// Whether their voicemail moves to the successor, or else stays in a mailbox without an owner.
+    pub keeps_messages: bool,
+    /// Whether the successor gets their extension.
+    pub passes_extension: bool,
+}
+
+impl<'a> Succession<'a> {
+    fn heir(self, office: &'a Office, id: &str) -> Result<Heir<'a>, Error> {
+        let Some(other) = self.successor else {
+            if self.passes_extension {
+                return Err(invalid("successor", "required", message!("this field is required")));
+            }
+            return Ok(Heir { keeps_mailboxes: self.keeps_messages, ..Heir::default() });
+        };
+        let found = office.person(other).ok().filter(|it| it.id != id && it.extension().is_some());
+        let why = "must be another person who has an extension";
+        let successor = found.ok_or_else(|| invalid("successor", "invalid", why))?;
+        if self.keeps_messages && successor.mailbox.is_none() {
+            return Err(invalid("successor", "invalid", "needs a mailbox"));
+        }
+        let gets_extensions = self.passes_extension;
+        Ok(Heir { successor: Some(successor), gets_extensions, keeps_mailboxes: false })
+    }
 }
 
 impl Accounts {
-    /// A person, with what their removal in favor of `successor` would leave to fix.
+    /// A person, with what their removal would leave to fix.
     ///
     /// # Errors
     /// [`Rejection`], or if the documents cannot be read.
@@ -29,15 +55,16 @@ impl Accounts {
         &self,
         account: &str,
         id: &str,
-        successor: &str,
+        succession: Succession<'_>,
     ) -> Result<rest::Person, Error> {
         let office = Office::read(self, account).await?;
-        let (person, successor) = (office.person(id)?, successor_of(&office, id, successor)?);
-        let handover = self.handover(account, &office, &person, Some(&successor)).await?;
+        let person = office.person(id)?;
+        let heir = succession.heir(&office, id)?;
+        let handover = self.handover(account, &office, &person, &heir).await?;
         Ok(rest::Person { named_by: Some(handover.mentions), ..person.shown() })
     }
 
-    /// Removes a person, and puts the `successor` in their place. The user goes last, so that the
+    /// Removes a person, and puts a successor in their place. The user goes last, so that the
     /// caller can try again after an error.
     ///
     /// # Errors
@@ -47,12 +74,12 @@ impl Accounts {
         requester: &Requester,
         account: &str,
         id: &str,
-        successor: Option<&str>,
+        succession: Succession<'_>,
     ) -> Result<rest::Person, Error> {
         let office = Office::read(self, account).await?;
         let person = office.person(id)?;
-        let successor = successor.map(|other| successor_of(&office, id, other)).transpose()?;
-        let handover = self.handover(account, &office, &person, successor.as_ref()).await?;
+        let heir = succession.heir(&office, id)?;
+        let handover = self.handover(account, &office, &person, &heir).await?;
         let mut orphans = Named::default();
         for mention in handover.mentions.iter().filter(|it| it.needs_attention) {
             orphans.add(|| mention.name.clone());
@@ -84,12 +111,16 @@ impl Accounts {
                 delete(collection, own).await?;
             }
         }
-        if let Some(successor) = &successor {
-            self.bequeath(requester, (account, &office), &handover, (&person, successor)).await?;
-        }
-        let mut deleted_messages = 0;
+        self.bequeath(requester, (account, &office), &handover, (&person, &heir)).await?;
+        let inbox = heir.successor.as_ref().and_then(|it| it.mailbox);
+        let inbox = inbox.filter(|_| succession.keeps_messages).map(|(id, _)| id.as_str());
+        let mut messages = 0;
         for (own, mailbox) in owned(&office.mailboxes, id) {
-            deleted_messages += self.delete_messages(account, own).await?;
+            if heir.keeps_mailboxes {
+                messages += self.orphan_mailbox(requester, account, own).await?;
+                continue;
+            }
+            messages += self.empty_mailbox(account, own, inbox).await?;
             for greeting in self.own_greetings(account, own, mailbox).await? {
                 delete("media", &greeting).await?;
             }
@@ -98,20 +129,45 @@ impl Accounts {
         delete("users", id).await?;
         Ok(rest::Person {
             deleted: Some(deleted),
-            deleted_messages: Some(deleted_messages as u64),
+            deleted_messages: Some(if succession.keeps_messages { 0 } else { messages as u64 }),
+            kept_messages: succession.keeps_messages.then_some(messages as u64),
             named_by: Some(handover.mentions),
             ..person.shown()
         })
     }
 
-    async fn delete_messages(&self, account: &str, mailbox: &str) -> Result<usize, Error> {
+    /// Moves a mailbox's messages to the `inbox`, or else deletes them. Returns how many it had.
+    async fn empty_mailbox(
+        &self,
+        account: &str,
+        mailbox: &str,
+        inbox: Option<&str>,
+    ) -> Result<usize, Error> {
         let (documents, database) = (self.documents(), database_of(account));
         let messages = documents.messages_in(&database, mailbox).await?;
-        let deletes = messages.iter().map(|message| {
-            documents.write(Write::new(&database, &message.document, fipple_crdt::Edit::Delete))
-        });
-        documents.in_bulk(deletes).await.into_iter().try_for_each(|deleted| deleted.map(drop))?;
+        let edit = || match inbox {
+            Some(inbox) => Edit::Patch(fields(json!({ MAILBOX_INDEX: inbox }))),
+            None => Edit::Delete,
+        };
+        let writes = messages.iter().map(|it| Write::new(&database, &it.document, edit()));
+        let written = documents.in_bulk(writes.map(|write| documents.write(write))).await;
+        written.into_iter().try_for_each(|one| one.map(drop))?;
         Ok(messages.len())
+    }
+
+    /// Leaves a mailbox to the admins: its former owner knows the PIN. Returns how many messages it
+    /// has.
+    async fn orphan_mailbox(
+        &self,
+        requester: &Requester,
+        account: &str,
+        id: &str,
+    ) -> Result<usize, Error> {
+        let change = fields(json!({ "owner_id": null, "pin": self.new_pin()? }));
+        let place = Place { account, kind: kind("vmboxes")?, id };
+        let patch = crate::accounts::Edit::Patch;
+        self.change(&requester.unchecked(), &Rights::All, place, patch, change, None).await?;
+        Ok(self.documents().messages_in(&database_of(account), id).await?.len())
     }
 
     /// The greetings of a mailbox that nothing else plays.
@@ -123,7 +179,7 @@ impl Accounts {
     ) -> Result<Vec<String>, Error> {
         let greetings = Mailbox::new(id, mailbox).greetings();
         let mut own: Vec<_> = greetings.map(|(_, media)| media.to_owned()).collect();
-        for one in self.referrers(account, |_, it| own.contains(&it.value)).await? {
+        for one in self.referrers(account, &[], |_, it| own.contains(&it.value)).await? {
             own.retain(|media| one.id == id || one.references.iter().all(|it| it.value != *media));
         }
         Ok(own)

@@ -15,7 +15,7 @@ use super::phones::NewPhone;
 use super::restriction::MayCall;
 use crate::accounts::numbers::is_number;
 use crate::accounts::passwords::check_password;
-use crate::accounts::{Accounts, Place, Problems, Rejection, Requester, Rights, usage};
+use crate::accounts::{Accounts, Place, Problems, Rejection, Requester, usage};
 use crate::emergency_numbers;
 
 /// The extensions from which a new person gets the first free one.
@@ -101,9 +101,8 @@ impl Roster {
 
     /// What new people get who ask for no extension, in turn.
     pub fn free_extensions(&self, country: &str) -> impl Iterator<Item = String> {
-        let taken = self.office.numbers_and_logins();
         EXTENSIONS.map(|number| number.to_string()).filter(move |number| {
-            !taken.contains(number.as_str())
+            !self.office.has_used(number)
                 && !self.reserved.contains(number)
                 && !emergency_numbers::is_emergency(number, country)
         })
@@ -170,7 +169,7 @@ impl Accounts {
         account: &str,
         mut reserved: BTreeSet<String>,
     ) -> Result<Roster, Error> {
-        let dialing = self.referrers(account, |_, it| usage::is_number(it)).await?;
+        let dialing = self.referrers(account, &[], |_, it| usage::is_number(it)).await?;
         if !dialing.is_empty() {
             let numbering = self.numbering(account).await?;
             let references = dialing.iter().flat_map(|one| &one.references);
@@ -179,7 +178,8 @@ impl Accounts {
         Ok(Roster { office: Office::read(self, account).await?, reserved })
     }
 
-    /// As [`Accounts::save_person`], without reading all people again.
+    /// As [`Accounts::save_person`], without reading all people again. In a dry run, the roster
+    /// still gets the person.
     ///
     /// # Errors
     /// [`Rejection`], or if the documents cannot be written.
@@ -203,23 +203,38 @@ impl Accounts {
         let saved = saving.write(&mut draft).await;
         let written = draft.written();
         let mut saved = draft.finish(saved).await?;
-        if let Some(name) = &saving.wanted.role {
-            let role = Role::named(name).map(|role| role.name().into());
-            self.set_private(requester, Place::of_user(account, &saved.id), (ROLE, role)).await?;
+        if !requester.scrutiny.is_dry_run {
+            saved.unassigned = self.follow_up(requester, (account, &saved.id), &saving).await?;
         }
-        if saving.wanted.numbers.is_some() {
-            for id in &saving.numbers.outside {
-                let place = Place { account, kind: kind("phone_numbers")?, id };
-                if !Box::pin(self.assign_number(requester, place)).await.unwrap_or(false) {
-                    saved.unassigned.push(id.clone());
-                }
-            }
-        }
-        for (kind, id) in &written {
-            let fields = self.stored(&Rights::All, Place { account, kind, id }).await?;
+        for (kind, id, fields) in written {
             roster.office.note(kind, id, fields);
         }
         Ok(saved)
+    }
+
+    pub(super) fn new_pin(&self) -> Result<String, Error> {
+        passwords::drawn(&*self.inner.host.random, b"0123456789", PIN_DIGITS)
+    }
+
+    /// Gives a person who has been saved their role and DIDs. Returns the DIDs that it could not.
+    async fn follow_up(
+        &self,
+        requester: &Requester,
+        (account, user): (&str, &str),
+        Saving { wanted, numbers, .. }: &Saving<'_>,
+    ) -> Result<Vec<String>, Error> {
+        if let Some(name) = &wanted.role {
+            let role = Role::named(name).map(|role| role.name().into());
+            self.set_private(requester, Place::of_user(account, user), (ROLE, role)).await?;
+        }
+        let mut unassigned = Vec::new();
+        for id in numbers.outside.iter().filter(|_| wanted.numbers.is_some()) {
+            let place = Place { account, kind: kind("phone_numbers")?, id };
+            if !Box::pin(self.assign_number(requester, place)).await.unwrap_or(false) {
+                unassigned.push(id.clone());
+            }
+        }
+        Ok(unassigned)
     }
 
     async fn numbers_for(
@@ -436,8 +451,7 @@ impl Saving<'_> {
             }
             None if self.wants_mailbox() => {
                 if self.wanted.pin.is_none() {
-                    let random = &*draft.accounts.inner.host.random;
-                    saved.pin = Some(passwords::drawn(random, b"0123456789", PIN_DIGITS)?);
+                    saved.pin = Some(draft.accounts.new_pin()?);
                 }
                 let (name, owner, pin) = (self.name(), &saved.id, &saved.pin);
                 json!({ "name": name, "owner_id": owner, "mailbox": extension, "pin": pin })

@@ -171,7 +171,10 @@ async fn removing_a_person_removes_all_of_his_and_nothing_of_others() {
     let ring = json!({ "module": "user", "data": { "id": eva } });
     let main = company.create("callflows", json!({ "numbers": ["100"], "flow": ring })).await;
 
-    let removed = company.lab.remove_person(&by(Caller::Operator), &company.id, &eva, None).await;
+    let removed = company
+        .lab
+        .remove_person(&by(Caller::Operator), &company.id, &eva, Default::default())
+        .await;
     let removed = json!(removed.unwrap());
     let named = removed["named_by"].as_array().unwrap().iter();
     let mut named: Vec<_> =

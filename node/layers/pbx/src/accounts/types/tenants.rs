@@ -140,6 +140,11 @@ static ACCOUNT_FIELDS: [Field; 32] = [
                 &PHONE_LINES,
             )
             .suggests(BRANDS),
+            flag(
+                "replace_directory",
+                "Replace the directory of Snom phones",
+                "By default they keep deleted contacts. Replacing also deletes their users' entries",
+            ),
             text("secret", "Provisioning key", "The key for new phones (write-only)")
                 .written_by(Writer::Node)
                 .secret(),

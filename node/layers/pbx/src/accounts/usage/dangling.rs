@@ -65,7 +65,7 @@ impl Accounts {
     /// # Errors
     /// If the documents cannot be read at the moment.
     pub async fn dangling_in(&self, account: &str) -> Result<Vec<Usage>, Error> {
-        let mut referrers = self.referrers(account, matters).await?;
+        let mut referrers = self.referrers(account, &[], matters).await?;
         referrers.retain(|one| !one.is_generated);
         let (mut known, mut found, mut kinds) = (Known::default(), Vec::new(), BTreeSet::new());
         let empty = self.empty_groups(account).await?;

@@ -20,7 +20,7 @@ use fipple_rest::account::Usage;
 use fipple_store::documents::database_of;
 
 use super::collections::{WRITE_ATTEMPTS, changed_names, refusal};
-use super::types::{CALLFLOW, NUMBER, TYPES, Type, USER};
+use super::types::{CALLFLOW, CONTACT, NUMBER, TYPES, Type, USER};
 use super::{Accounts, GREGORIAN_S, Place, Rejection, Requester};
 use crate::ancestors::trunks_of;
 use crate::emergency_numbers::country;
@@ -89,27 +89,45 @@ fn can_refer(fields: &[Field]) -> bool {
 }
 
 impl Accounts {
-    /// The documents with references that are wanted, and only those references.
+    /// The documents with references that are wanted, and only those references. A phone book can
+    /// be long, so contacts with nothing but outside numbers are read only if they have one of these
+    /// `dids`.
     pub(super) async fn referrers(
         &self,
         account: &str,
+        dids: &[&str],
         mut is_wanted: impl FnMut(&Fields, &Reference) -> bool,
     ) -> Result<Vec<Referrer>, Error> {
         let mut found = Vec::new();
-        for kind in &TYPES {
-            if !can_refer(kind.fields) {
-                continue;
-            }
-            self.each(account, kind.name, |id, fields| {
+        for kind in TYPES.iter().filter(|kind| can_refer(kind.fields)) {
+            let mut look = |id: &str, fields: &Fields| {
                 let mut all = references(kind.fields, fields);
                 all.retain(|reference| is_wanted(fields, reference));
                 if !all.is_empty() {
                     found.push(Referrer::new(kind, id, fields, all));
                 }
-            })
-            .await?;
+            };
+            if kind.name != CONTACT {
+                self.each(account, kind.name, look).await?;
+                continue;
+            }
+            for id in &self.contacts_dialing_in(account, dids).await? {
+                if let Some(contact) = self.entry(Place { account, kind, id }).await? {
+                    look(id, &contact.fields());
+                }
+            }
         }
         Ok(found)
+    }
+
+    #[boxed]
+    async fn contacts_dialing_in(
+        &self,
+        account: &str,
+        dids: &[&str],
+    ) -> Result<BTreeSet<String>, Error> {
+        let own = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
+        self.contact_numbers().dialing_in(self.documents(), (account, &country(&own)), dids).await
     }
 
     #[boxed]
@@ -171,9 +189,9 @@ impl Accounts {
             true => numbers.contains(&meant(&it.value)),
             false => ids.contains(&it.value),
         };
-        for one in
-            self.referrers(account, is_use).await?.iter().filter(|one| !ids.contains(&one.id))
-        {
+        let dids = Vec::from_iter(numbers.iter().map(String::as_str));
+        let referrers = self.referrers(account, &dids, is_use).await?;
+        for one in referrers.iter().filter(|one| !ids.contains(&one.id)) {
             found.extend(one.references.iter().filter(|it| it.has_effect).map(|it| one.usage(it)));
         }
         Ok(found)

@@ -176,7 +176,8 @@ impl Accounts {
             Some(Rewrite::To(code + moves.get(&number)?.as_str()))
         };
         let mut outcome = Ok(());
-        for one in self.referrers(account, |_, it| moved(it).is_some()).await? {
+        let dids = Vec::from_iter(moves.keys().map(|old| old.as_str()));
+        for one in self.referrers(account, &dids, |_, it| moved(it).is_some()).await? {
             let change = |fields: &mut Fields| _ = rewrite(one.kind.fields, fields, moved);
             if !spared.contains(one.id.as_str()) {
                 outcome = outcome.and(self.amend(requester, one.place(account), &change).await);

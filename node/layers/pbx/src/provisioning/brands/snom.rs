@@ -129,8 +129,9 @@ pub(super) fn configuration(phone: &Phone) -> String {
         };
         override_in(if name == "fkey" { &mut keys } else { &mut settings }, &start, &line);
     }
-    let others =
-        format!("<functionKeys>\n{keys}</functionKeys>\n<tbook e=\"2\">\n{book}</tbook>\n");
+    let complete = if phone.replaces_directory { " complete=\"true\"" } else { "" };
+    let directory = format!("<tbook e=\"2\"{complete}>\n{book}</tbook>\n");
+    let others = format!("<functionKeys>\n{keys}</functionKeys>\n{directory}");
     file(&settings, &others)
 }
 

@@ -117,6 +117,7 @@ pub(crate) fn document_page(
     let mut success = Success::ok(data)?;
     let start = request.parameter("start_key");
     with_keys(&mut success, page.entries.len(), start, page.next_start_key.clone());
+    success.extra.extend(page.total.map(|total| ("total".to_owned(), total.into())));
     Ok(success.into_response())
 }
 

@@ -18,6 +18,10 @@ use crate::runtime::state::ApiState;
 /// The parameters that select documents.
 pub const LIST: &[&str] = &["HasKey", "CreatedFrom", "CreatedTo", "FullDocs"];
 
+/// Those that also search and sort.
+pub const SEARCH: &[&str] =
+    &["HasKey", "CreatedFrom", "CreatedTo", "FullDocs", "ListText", "ListOrder"];
+
 pub const RECEPTION: &[Role] = &[Role::Receptionist];
 pub const SUPERVISORS: &[Role] = &[Role::Supervisor];
 pub const BOTH_ROLES: &[Role] = &[Role::Receptionist, Role::Supervisor];
