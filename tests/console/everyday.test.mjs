@@ -145,7 +145,7 @@ browserTest("an office's first month", async ({ lab, open, step }) => {
     const file = { name: "staff.csv", mimeType: "text/plain", buffer: Buffer.from(text) };
     await page.locator("#field-csv").setInputFiles(file);
     await press(page, "Show how it is read");
-    for (const text of ["People: 1 of 3", "Row 3: 170 belongs to Al Ox", "Row 4:", '"Team" is not'])
+    for (const text of ["People: 1 of 3", /Row 3: .*170 belongs to Al Ox/, "Row 4:", '"Team" is not'])
       await sees(page, text);
     await audit(page);
   });

@@ -17,9 +17,9 @@ fn embed_console() -> io::Result<()> {
     use std::fs;
     use std::hash::{DefaultHasher, Hasher};
 
-    // The highest quality takes twice as long, and saves 3 %.
+    // The highest quality takes twice as long as the next one, and saves 3 %.
     let settings =
-        brotli::enc::BrotliEncoderParams { quality: 10, lgwin: 18, ..Default::default() };
+        brotli::enc::BrotliEncoderParams { quality: 11, lgwin: 18, ..Default::default() };
     checkout::watch("node/console");
     let out = checkout::out_dir()?;
     let mut table = String::from("&[\n");

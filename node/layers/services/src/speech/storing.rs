@@ -247,7 +247,12 @@ impl Synthesizer {
     }
 
     /// Renders the next few texts. Returns whether nothing is left.
-    async fn store_some(&self, account: &str, unneeded: &mut Unneeded, rests_until: &mut Instant) -> Result<bool, Message> {
+    async fn store_some(
+        &self,
+        account: &str,
+        unneeded: &mut Unneeded,
+        rests_until: &mut Instant,
+    ) -> Result<bool, Message> {
         let known = std::mem::take(unneeded);
         if self.engine(account).await.is_none() {
             return Ok(true);

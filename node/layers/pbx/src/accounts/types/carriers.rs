@@ -230,7 +230,7 @@ static RESOURCE_FIELDS: [Field; 37] = [
     ),
     flag(
         "pass_caller_id",
-        "Show the original caller on forwarded calls",
+        "Pass on a forwarded caller's number",
         "Whether the identity header has a forwarded caller's number if From cannot. On for new \
          trunks",
     ),
