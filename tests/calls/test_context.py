@@ -75,9 +75,10 @@ def test_an_existing_trunk_keeps_its_headers_and_the_route_test_says_so(trunked)
     office.change(f"resources/{stored['id']}", pass_caller_id=None)
     office.call("customer", "109")
     sent = numbers_in(trunk.gets_call().request)
-    shown = office.cluster.at().text("route", office.id, CUSTOMER, f"{office.did}109")
+    shown = office.cluster.run("route", office.id, CUSTOMER, f"{office.did}109")
+    (leg,) = shown["legs"]
     assert CUSTOMER not in sent
-    assert re.search(r"caller ID (\+\d+)", shown)[1] in sent, shown
+    assert f"sip:{leg['trunks'][0]['caller_id']}@" in sent, shown
 
 
 def test_a_caller_who_is_transferred_to_a_menu_option_skips_the_menu(tenant):

@@ -35,7 +35,7 @@ browserTest("undone deletions", async ({ lab, open, step }) => {
     await page.goto(alpha.run("console").link);
     await sees(page, "Welcome to fipple");
     await typeIn(page, "boss", "a long password");
-    await sees(page, "Machines");
+    await sees(page, "People");
   });
   await step("the People page keeps one", () => decide("/people", "Ada", "Keep"));
   await step("the Machines page deletes one", () => decide("/machines", "Ben", "Delete again"));

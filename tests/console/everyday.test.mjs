@@ -37,6 +37,7 @@ browserTest("an office's first month", async ({ lab, open, step }) => {
     await go(`/numbers/${(await named("callflows", "Main number")).id}`);
     await page.getByLabel("Add a step here").first().click();
     const choices = page.getByRole("dialog").locator("li button");
+    await choices.first().waitFor();
     assert.equal(await choices.count(), 13);
     await audit(page);
     await choices.last().click();

@@ -48,7 +48,8 @@ browserTest("the first run", async ({ lab, open, step }) => {
     await sees(page, "Answered. The phone works.");
     await press(page, "Done");
     await sees(page, "Ben Okafor → Ada Lindqvist");
-    await sees(page, "Single point of failure: alpha");
+    // An office with one machine has no cluster to worry about.
+    assert.equal(await page.getByText("Single point of failure").count(), 0);
     await audit(page);
     await page.getByText("Ben Okafor → Ada Lindqvist").click();
     await sees(page, "talks to");

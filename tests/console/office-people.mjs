@@ -48,7 +48,7 @@ export async function buildPeople({ lab, step, page, real, node }) {
     await press(page, "Import a list");
     await page.getByLabel("File").setInputFiles(spreadsheet());
     await press(page, "Show how it is read");
-    await sees(page, "People: 12");
+    await sees(page, "People: 11 of 12");
     await audit(page);
     await press(page, "Import");
     await sees(page, "11 of 12 people were added.");

@@ -141,9 +141,15 @@ export async function runOffice({ step, page, open, node }) {
   });
 
   await step("deleting something in use names the numbers that lose it", async () => {
+    const path = `/v2/accounts/${(await node.ask("GET", "/v2/accounts"))[0].id}`;
+    const [room] = await node.ask("GET", `${path}/conferences`);
+    const children = { _: { module: "conference", data: { id: room.id } } };
+    const board = { name: "Board", numbers: ["777"], flow: { module: "answer", children } };
+    await node.ask("PUT", `${path}/callflows`, board);
     await visit(page, "Conferences", "Team");
     await press(page, "Delete");
-    await sees(page, "Calls to Team meeting will skip it.");
+    await sees(page, "Calls to Board will skip it.");
+    await sees(page, "Its extension is deleted too.");
     await press(page.getByRole("dialog"), "Delete");
     await sees(page, "No conferences.");
     await visit(page, "Numbers");

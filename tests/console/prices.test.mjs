@@ -26,7 +26,7 @@ browserTest("a seller", async ({ lab, open, step }) => {
     await choose(page, { "Emergency calls": "They take another route" });
     await page.getByText("Outbound calls").click();
     await fill(page, { "Concurrent call limit": "30", "Fixed caller ID": "+44 20 7946 0100" });
-    await choose(page, { "Format of called numbers": "49 30 123456" });
+    await choose(page, { "Format of called numbers": "44 20 7946 0100" });
     await audit(page);
     await press(page, "Save");
     await sees(page, "Test call");

@@ -247,7 +247,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     await press(page, "Remove the person");
     await page.getByLabel("Successor").selectOption(ute.id);
     await sees(page, "Ute Berg (101) takes over the group Sales.");
-    await sees(page, "Somebody else has to take over the calls that Ute Berg forwards.");
+    await sees(page, "Ute Berg forwards calls to them. That is switched off.");
     await press(page, "Cancel");
   });
 

@@ -144,6 +144,15 @@ local function state_of(features, callback)
   return not legs and "unjudged" or Common.exists(callback.id) and "later" or "ready"
 end
 
+-- The call's history has only its legs, so one that dials nobody says that the call is missed.
+local function give_up(account, callback)
+  Common.claim(unreached(account, callback.number), LIFETIME_SECONDS)
+  local token = Common.script("fipple_inert.lua").token
+  api:execute("bgapi", ("originate {null_enable_auto_answer=false,originate_timeout=1,"
+    .. "fipple_unreached=true,fipple_account=%s,fipple_origin=%s}null/%s &hangup()")
+    :format(token(account), token(callback.origin), token(callback.number)))
+end
+
 -- Gives up on the hopeless callbacks. Returns those that agents can take, and whether any waits.
 function Breakout.review(account, features)
   local ready, all = {}, Breakout.list(account)
@@ -158,7 +167,7 @@ function Breakout.review(account, features)
         if not old or state_of(features, old) ~= "hopeless" then
           return old
         end
-        Common.claim(unreached(account, old.number), LIFETIME_SECONDS)
+        give_up(account, old)
       end)
     end
   end

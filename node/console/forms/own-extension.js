@@ -83,6 +83,8 @@ export function useOwnExtension(collection, document) {
  */
 export function DeletionWithExtension({ collection, document, back }) {
   const callflow = callflowOf(useDocuments("callflows") ?? [], collection, document?.id);
-  const afterwards = async () => callflow && isBare(callflow) && remove("callflows", callflow.id);
-  return html`<${Deletion} ...${{ collection, document, back, afterwards }} />`;
+  const along = callflow && isBare(callflow) ? callflow.id : undefined;
+  const afterwards = async () => along && remove("callflows", along);
+  const about = along && t`Its extension is deleted too.`;
+  return html`<${Deletion} ...${{ collection, document, back, about, afterwards, along }} />`;
 }

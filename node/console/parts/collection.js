@@ -99,10 +99,12 @@ export const bulkDeletion = (collection) => ({
 /**
  * Asks, names what uses the document, and deletes.
  * @param {{ collection: string, document?: Doc, back: string, about?: string,
- *   afterwards?: () => Promise<unknown> }} properties
+ *   afterwards?: () => Promise<unknown>, along?: string }} properties
+ *   `along` is the ID of a document that `afterwards` deletes too.
  */
-export function Deletion({ collection, document, back, about, afterwards }) {
-  const [[isAsking, setAsking], users] = [useState(false), useUsedBy(collection, document?.id)];
+export function Deletion({ collection, document, back, about, afterwards, along }) {
+  const [isAsking, setAsking] = useState(false);
+  const users = useUsedBy(collection, document?.id).filter(({ id }) => id !== along);
   if (!document) return undefined;
   const action = async () => {
     await remove(collection, document.id);

@@ -157,11 +157,12 @@ impl Call {
             && !self.has_waited_since(0)
     }
 
-    /// Whether the caller has asked a queue for a callback, and has talked to nobody since.
+    /// Whether the caller has asked a queue for a callback, and that is still to come.
     fn awaits_callback(&self) -> bool {
         let requests = self.legs.iter().flat_map(|leg| leg.events_of(EventKind::CallbackRequested));
         let Some(asked_ms) = requests.map(|request| request.at_ms).max() else { return false };
         !self.has_event(EventKind::CalledBack)
+            && !self.has_event(EventKind::CallbackFailed)
             && self.conversations().all(|segment| segment.started_at_ms < asked_ms)
     }
 

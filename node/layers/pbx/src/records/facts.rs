@@ -81,6 +81,8 @@ pub(crate) enum EventKind {
     CallbackRequested,
     /// It is an agent's leg, and the party that a queue has called back has answered.
     CalledBack,
+    /// The leg only says that a queue has given up on calling its party back.
+    CallbackFailed,
     /// From a later release.
     #[default]
     #[serde(other)]

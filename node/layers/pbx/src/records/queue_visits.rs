@@ -12,7 +12,15 @@ pub(super) fn events(variables: CdrVariables<'_>, record: &Record) -> Vec<Event>
     let uuid = &record.uuid;
     let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
     let waits = variables.named(&format!("fipple_waits_{end}")).split_whitespace();
-    waits.flat_map(wait).chain(callback(variables, &record.account)).collect()
+    let callback = callback(variables, &record.account).or_else(|| failure(variables, record));
+    waits.flat_map(wait).chain(callback).collect()
+}
+
+/// See `give_up` in `fipple_breakout.lua`.
+fn failure(variables: CdrVariables<'_>, record: &Record) -> Option<Event> {
+    let event =
+        Event { at_ms: record.created_at_ms, kind: EventKind::CallbackFailed, ..Event::default() };
+    (!variables.named("fipple_unreached").is_empty()).then_some(event)
 }
 
 /// The agent's leg of a callback has `queue agent customer time` once the customer has answered.
