@@ -1,52 +1,21 @@
 """TwiML on a real switch: what callers hear, and what the application is told."""
 
-import base64
+# ruff: noqa: F811
 import hashlib
 import hmac
 import threading
 import time
 from pathlib import Path
-from urllib.request import Request, urlopen
 
 import pytest
 
-from calls.twiml_server import TwilioRestException, TwimlServer
+from calls.twiml_fixtures import app, ends, office, speech  # noqa: F401
+from calls.twiml_server import TwilioRestException
 from rig.hearing import hears, talk
 from rig.media import STUDIO
 from rig.peer import RINGS, answers, refuses
 from rig.tenant import CUSTOMER, MOBILE, step, texts
-from rig.tone_speech import ToneSpeech
 from rig.waiting import wait_for
-
-
-@pytest.fixture
-def speech():
-    return ToneSpeech()
-
-
-@pytest.fixture
-def office(tenant, speech):
-    office = tenant()
-    office.cluster.run("account", "allow", office.id, speech.address)
-    office.rest("POST", "speech", {"url": speech.url})
-    yield office
-    office.provider.trunk.script = answers()
-    office.cluster.settle()
-
-
-@pytest.fixture
-def app(office):
-    return TwimlServer(office)
-
-
-def ends(call):
-    wait_for("the call ends", lambda: call.has_ended)
-
-
-def audio_of(app, url):
-    login = base64.b64encode(f"AC{app.office.id}:{app.key}".encode()).decode()
-    with urlopen(Request(url, headers={"Authorization": f"Basic {login}"}), timeout=20) as response:
-        return response.read()
 
 
 # Requests
@@ -92,7 +61,7 @@ def test_silence_continues_with_the_next_verb(office, app):
 @pytest.mark.parametrize(
     ("page", "why"),
     [
-        ('<Gather input="speech"/>', 'input="speech" in <Gather> is not supported'),
+        ("<Enqueue>sales</Enqueue>", "<Enqueue> in <Response> is not supported"),
         ("<Dial><Sip>sip:900@example.org</Sip></Dial>", "a SIP URI must be sip:USER@"),
         ((500, {}, ""), "500"),
     ],
@@ -222,7 +191,7 @@ def test_a_recording_can_be_played_fetched_and_deleted_at_once(office, app):
     time.sleep(3)
     call.sound.press("#")
     said = app.gets("/said")
-    audio = audio_of(app, said["RecordingUrl"])
+    audio = app.download(said["RecordingUrl"])
     assert said["Digits"] == "#" and 2 <= int(said["RecordingDuration"]) <= 5
     assert audio.startswith(b"RIFF") and len(audio) > len(STUDIO.file("customer", 1))
     hears(call, "customer", 1.5)
@@ -248,7 +217,7 @@ def test_a_recording_that_ends_with_the_call_is_reported_even_without_a_node(off
     said, stored = app.gets("/said", within=60), app.gets("/stored")
     assert (said["Digits"], stored["RecordingStatus"]) == ("hangup", "completed")
     assert said["RecordingSid"] == stored["RecordingSid"] and int(said["RecordingDuration"]) >= 2
-    assert audio_of(app, stored["RecordingUrl"] + ".wav").startswith(b"RIFF")
+    assert app.download(stored["RecordingUrl"] + ".wav").startswith(b"RIFF")
 
 
 # Takeover

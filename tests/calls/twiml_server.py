@@ -1,5 +1,6 @@
 """An application's server, which checks each signature with Twilio's own validator."""
 
+import base64
 import contextlib
 import json
 import socketserver
@@ -7,6 +8,7 @@ import threading
 from http.server import BaseHTTPRequestHandler
 from typing import NamedTuple
 from urllib.parse import parse_qsl
+from urllib.request import Request, urlopen
 
 import pytest
 
@@ -48,19 +50,21 @@ class Handler(BaseHTTPRequestHandler):
         page = server.pages.get(path, "")
         page = page(asked) if callable(page) else page
         status, headers, page = page if isinstance(page, tuple) else (200, {}, page)
-        text = f"<Response>{page}</Response>" if isinstance(page, str) else json.dumps(page)
+        if isinstance(page, str):
+            page = f"<Response>{page}</Response>".encode()
+        content = page if isinstance(page, bytes) else json.dumps(page).encode()
         with contextlib.suppress(OSError):
             self.send_response_only(status)
-            for name, value in (headers | {"Content-Length": len(text.encode())}).items():
+            for name, value in (headers | {"Content-Length": len(content)}).items():
                 self.send_header(name, value)
             self.end_headers()
-            self.wfile.write(text.encode())
+            self.wfile.write(content)
 
     do_GET = do_POST
 
 
 class TwimlServer(socketserver.ThreadingTCPServer):
-    """`pages` has each path's verbs, steps, `(status, headers, verbs)`, or a function for those."""
+    """`pages` has each path's verbs, steps or bytes, `(status, headers, those)`, or a function."""
 
     daemon_threads, request_queue_size = True, 128
 
@@ -77,6 +81,11 @@ class TwimlServer(socketserver.ThreadingTCPServer):
         client = Client(f"AC{self.office.id}", key or self.key)
         client.api.base_url = f"http://{self.office.cluster.at(node).api}"
         return client
+
+    def download(self, url):
+        login = base64.b64encode(f"AC{self.office.id}:{self.key}".encode()).decode()
+        with urlopen(Request(url, headers={"Authorization": f"Basic {login}"}), timeout=20) as file:
+            return file.read()
 
     def pivot(self, path="/voice", then=None, **data):
         data = {"req_format": "twiml", "api_key_id": self.key_id} | data

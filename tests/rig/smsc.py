@@ -8,6 +8,7 @@ import threading
 from rig.waiting import wait_for
 
 SUBMIT, DELIVER, UNBIND, BIND, DATA, RESPONSE = 4, 5, 6, 9, 0x103, 1 << 31
+SENDER, RECIPIENT = b"\1\x0114155550123", "+13125550100"
 
 
 def option(tag, value):
@@ -53,8 +54,8 @@ class Smsc:
         wait_for("the node responds", lambda: self.sequence in self.responses, 10)
         return self.responses[self.sequence]
 
-    def deliver(self, text, sender=b"\1\x0114155550123", coding=0, kind=0, more=b"", how=DELIVER):
-        body = b"\0" + sender + b"\0\1\x0113125550100\0" + bytes([kind])
+    def deliver(self, text, sender=SENDER, coding=0, kind=0, more=b"", how=DELIVER, to=RECIPIENT):
+        body = b"\0" + sender + b"\0\1\1" + to[1:].encode() + b"\0" + bytes([kind])
         if how == DATA:
             body += bytes([0, coding]) + option(0x424, text)
         else:

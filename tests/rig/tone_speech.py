@@ -42,7 +42,7 @@ class Handler(BaseHTTPRequestHandler):
         if server.status != 200:
             self.reply(server.status, json.dumps({"error": {"message": "out of order"}}).encode())
         elif self.path.endswith("/transcriptions"):
-            self.reply(200, json.dumps({"text": TRANSCRIPT}).encode())
+            self.reply(200, json.dumps({"text": server.transcript}).encode())
         else:
             file = STUDIO.file(server.tone_of(json.loads(body)["input"]), server.seconds)
             self.reply(200, file[:-4] + os.urandom(4) if server.is_varied else file)
@@ -69,6 +69,7 @@ class ToneSpeech(socketserver.ThreadingTCPServer):
     daemon_threads, request_queue_size = True, 128
     # Whether each text gets a file of its own, as with a real voice.
     is_varied = False
+    transcript = TRANSCRIPT
 
     def __init__(self, at=None):
         self.address, self.requests, self.tones = at or free_address(HOST), [], {}

@@ -10,6 +10,8 @@
 --          the file first.
 --   API: lua fipple_sounds.lua finish <name>
 --          Renames that file to <recordings_dir>/<name>, and answers +OK <path>.
+--   API: lua fipple_sounds.lua adopt <name>
+--          The same for <base_dir>/<name>, which a node on this machine has written.
 --   API: lua fipple_sounds.lua find <name>
 --          Answers +OK <path> if <recordings_dir>/<name> exists.
 --   API: lua fipple_sounds.lua take <name> <copy>
@@ -30,8 +32,8 @@ local HEX_PIECE_BYTES = 96 * 1024
 local DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
 local USAGE = "-USAGE: fipple_sounds.lua read <name> <offset> [hex] | "
-  .. "write <name> <offset> <base64> | finish <name> | find <name> | take <name> <copy> | "
-  .. "remove <name> | clean\n"
+  .. "write <name> <offset> <base64> | finish <name> | adopt <name> | find <name> | "
+  .. "take <name> <copy> | remove <name> | clean\n"
 
 local api = freeswitch.API()
 local Files = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_files.lua")
@@ -119,9 +121,9 @@ local function write(name, offset, text)
   return written and closed and "+OK\n" or "-ERR " .. (reason or reason_closing) .. "\n"
 end
 
-local function finish(name)
+local function finish(name, source)
   local path = folder() .. "/" .. name
-  local renamed, problem = os.rename(path .. ".part", path)
+  local renamed, problem = os.rename(source or path .. ".part", path)
   return renamed and "+OK " .. path .. "\n" or "-ERR " .. problem .. "\n"
 end
 
@@ -186,6 +188,8 @@ local function answer()
     return remove(name)
   elseif command == "finish" and not argv[3] then
     return finish(name)
+  elseif command == "adopt" and name:match("^fipple%-[%w-]+%.wav$") and not argv[3] then
+    return finish(name, api:execute("global_getvar", "base_dir") .. "/" .. name)
   elseif command == "find" and not argv[3] then
     return find(name)
   end

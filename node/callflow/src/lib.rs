@@ -62,8 +62,9 @@ pub use fixed_texts::{FixedTexts, texts_after};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
     AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
-    channel_variables, has_conference_number, is_for_applications, menu_choice, placed_call,
-    placed_cursor, queue_name, room_name, switches_rule,
+    channel_variables, has_conference_number, is_dtmf, is_for_applications, is_for_twilio,
+    menu_choice, message_request, placed_call, placed_cursor, queue_name, room_name,
+    screening_branch, screening_cursor, switches_rule,
 };
 pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;

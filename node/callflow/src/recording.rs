@@ -14,6 +14,9 @@ use crate::text::is_plain;
 /// How long a file can be, in seconds: nodes keep up to 32 MB. The switch then begins a new one.
 const FILE_MAX_S: u64 = 1_800;
 
+/// The channel variable in which the script keeps what it records: `bridge|call PATH …`.
+pub(crate) const RULE: &str = "fipple_record_rule";
+
 const STOCK_ANNOUNCEMENT: &str = "misc/call_monitoring_blurb.wav";
 
 /// How a conversation is recorded.

@@ -72,9 +72,9 @@ pub fn stream_wish(
     } else if !TRACKS.contains(&track) {
         return wrong("track", "must be both, inbound or outbound");
     }
-    // pipecat shows these to its bots.
+    // pipecat shows these to its bots. The application may have its own.
     for (name, number) in [("from_number", from), ("to_number", to)] {
-        parameters.insert(name.to_owned(), number.chars().take(64).collect::<String>().into());
+        parameters.entry(name).or_insert_with(|| String::from_iter(number.chars().take(64)).into());
     }
     let mut wish = Fields::new();
     wish.insert("url".to_owned(), settings.url().into());

@@ -10,7 +10,7 @@
 //! | [`AUDIO_FILES_FORMAT`], [`REPAIR_FORMAT`], `last_active_ms` | 0.2.0 |
 //! | [`PERMANENT_AGENTS_FORMAT`] to [`OFFICES_FORMAT`] | 0.3.0 |
 //! | [`TRANSCRIPTION_FORMAT`] | 0.3.1 |
-//! | [`CALLER_ID_FORMAT`] | 0.4.0 |
+//! | [`CALLER_ID_FORMAT`], [`TWILIO_FORMAT`] | 0.4.0 |
 //!
 //! In place, for 0.1.0 and before: the optional fields of `Facts`; the annex, since those releases
 //! end the connection over long facts (`membership.rs`); and `elect` in `storage.rs`.
@@ -45,6 +45,9 @@ pub const TRANSCRIPTION_FORMAT: u32 = 9;
 
 /// That of a node that also knows a trunk's `pass_caller_id`, and `provision.replace_directory`.
 pub const CALLER_ID_FORMAT: u32 = 10;
+
+/// That of a node that also takes speech, screens, records and texts for applications.
+pub const TWILIO_FORMAT: u32 = 11;
 
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;

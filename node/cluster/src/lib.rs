@@ -97,7 +97,7 @@ pub use clocks::{CLOCK_TOLERANCE_MS, is_off};
 pub use compat::{
     APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, CALLER_ID_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT,
     OFFICES_FORMAT, PERMANENT_AGENTS_FORMAT, REPAIR_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
-    TRANSCRIPTION_FORMAT,
+    TRANSCRIPTION_FORMAT, TWILIO_FORMAT,
 };
 pub use confirmed::{Doubt, is_dated, is_late};
 pub use error::{Error, FileError};
@@ -627,7 +627,7 @@ fn own_facts(
         relays: Vec::new(),
         site_address: site_address.map(|address| address.to_string()),
         call_format: Some(CALLFLOW_FORMAT),
-        document_format: Some(CALLER_ID_FORMAT),
+        document_format: Some(TWILIO_FORMAT),
         log_format: Some(REPAIR_FORMAT),
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),

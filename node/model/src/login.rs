@@ -16,6 +16,8 @@ view! {
         digests: Option<&'a str> = "pvt_login.secret";
         /// The API key, unless it is sealed.
         api_key: Option<&'a str> = "api_key";
+        /// Whether an API key is as long as Twilio's auth tokens.
+        has_twilios_length: bool = "twilio_length";
         /// Its TOTP secret and recovery codes, if logins need them.
         second_factor: Option<&'a Value> = "pvt_second_factor";
         /// What tells one second factor from the next.

@@ -23,6 +23,8 @@ view! {
         callee_number: &'a str = "callee_number";
         /// The users who talk in it; none in recordings of earlier releases.
         users: Option<List<'a, &'a str>> = "users";
+        /// Its text, if an application has asked for that.
+        transcript: Option<&'a str> = "transcript";
     }
 
     /// The cluster's S3 store for audio.

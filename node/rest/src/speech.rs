@@ -15,6 +15,14 @@ pub struct SpeechPreview {
     pub problem: Option<String>,
 }
 
+/// What was said in some audio.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct SpeechTranscript {
+    /// Empty if it has no words.
+    pub text: String,
+}
+
 /// How many of an account's texts are rendered.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -52,4 +60,4 @@ pub struct SpeechTestResult {
 }
 
 #[cfg(test)]
-fipple_schemas::generate!("speech", writes: [SpeechPreview, SpeechStatus, SpeechTestResult]);
+fipple_schemas::generate!("speech", writes: [SpeechPreview, SpeechStatus, SpeechTestResult, SpeechTranscript]);

@@ -72,6 +72,7 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         log,
         #[cfg(feature = "server")]
         machine: fipple_services::Machine {
+            has_switch: false,
             api: Default::default(),
             speech_command: fipple_services::speech::SpeechCommand::espeak(),
             files: fipple_services::backup::machines::Paths {
@@ -147,6 +148,10 @@ fn with_keeper(
         surroundings.managed_switch = Some(local.name.clone());
         surroundings.pair = local.pair_claim();
         surroundings.managed = Some(local.clone());
+        #[cfg(feature = "server")]
+        {
+            surroundings.machine.has_switch = true;
+        }
     }
     surroundings
 }

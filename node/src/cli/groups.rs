@@ -9,7 +9,7 @@ const GROUPS: [(&str, &str); 8] = [
     ("Get started", "demo up down console status notices"),
     ("Accounts and phones", "account person people phone phones flow emergency export import"),
     ("Trunks and billing", "carrier carriers route rates credit fraud probes"),
-    ("Calls", "calls call originate records sip events agent rabbitmq"),
+    ("Calls", "calls call originate records sip events app agent rabbitmq"),
     ("Cluster", "init node token members zones drain leave revoke ca operators clock"),
     ("Switches", "switches switch api"),
     ("Data", "docs backup restore retention erase"),

@@ -80,7 +80,8 @@ pub struct Settings {
     pub record_days: Option<u16>,
 
     /// An IPv4 address of this machine and a UDP port, at which the node carries the sound of calls
-    /// to programs. The switches have to reach it without a NAT [default: none]
+    /// to programs. The switches have to reach it without a NAT [default: 127.0.0.1:7402 beside a
+    /// managed switch, else none]
     #[arg(
         long,
         value_name = "ADDRESS:PORT",

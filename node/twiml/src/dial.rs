@@ -1,12 +1,13 @@
 //! `<Dial>` and its nouns.
 
-use fipple_callflow::BRIDGE_TIMEOUT_MAX_SECONDS;
+use fipple_callflow::{BRIDGE_TIMEOUT_MAX_SECONDS, screening_branch};
 use fipple_message::{Message, message};
 use serde_json::json;
 
 use crate::document::{Context, Step};
 use crate::element::Element;
 use crate::prompts::audio;
+use crate::recording;
 
 /// How many numbers ring at once, as at Twilio.
 const NUMBERS_MAX: usize = 10;
@@ -22,22 +23,35 @@ const TWIMLETS: &str = "twimlets.com/";
 
 pub(crate) fn steps(verb: &Element<'_>, context: Context<'_>) -> Result<Vec<Step>, Message> {
     let nouns = Vec::from_iter(verb.children());
-    let answers = verb.flag("answerOnBridge") != Some(true);
-    let step = match &nouns[..] {
+    let mut recording = recording::around(verb, context);
+    let mut step = match &nouns[..] {
         [room] if room.name() == "Conference" => {
             // They mean nothing for a conference at Twilio either.
             _ = ["callerId", "timeout"].map(|name| verb.attribute(name));
+            recording = recording::around(room, context).or(recording);
             conference(room, context)?
         }
         _ => numbers(verb, &nouns, context)?,
     };
     nouns.iter().try_for_each(Element::finish)?;
-    let step = match verb.filled("action") {
-        Some(url) => step.before(context.request(verb, url)?.with("after_hangup", true), None),
-        None => step,
-    };
+    if let Some(seconds) = verb.number("timeLimit", 1..=LONGEST_S) {
+        step = step.with("time_limit", seconds);
+    }
+    if verb.flag("hangupOnStar") == Some(true) {
+        step = step.with("end_on_star", true);
+    }
+    // `Answer` and the action read these.
+    verb.flag("answerOnBridge");
     verb.attribute("method");
-    Ok(answers.then(|| Step::new("answer", json!({}))).into_iter().chain([step]).collect())
+    let (mut steps, last) = match recording {
+        Some([start, stop]) => (vec![start, step], stop),
+        None => (Vec::new(), step),
+    };
+    steps.push(match verb.filled("action") {
+        Some(url) => last.before(context.request(verb, url)?.with("after_hangup", true), None),
+        None => last,
+    });
+    Ok(steps)
 }
 
 fn numbers(
@@ -46,12 +60,26 @@ fn numbers(
     context: Context<'_>,
 ) -> Result<Step, Message> {
     let mut all = Vec::from_iter(Some(verb.text()).filter(|number| !number.is_empty()));
+    let mut screenings = Vec::new();
+    let mut unreachable = Vec::new();
     for noun in nouns {
-        all.push(match noun.name() {
-            "Number" => noun.text(),
-            "Sip" => sip_user(&noun.text(), context.realm)?,
-            _ => return Err(noun.unsupported()),
-        });
+        let number = match noun.name() {
+            "Number" => Ok(noun.text()),
+            "Sip" => sip_user(&noun.text(), context.realm),
+            _ => Err(noun.unsupported()),
+        };
+        match number {
+            Ok(number) => {
+                screenings.push((screening_branch(all.len()), screening(noun, context)?));
+                all.push(number);
+            }
+            Err(why) => unreachable.push(why),
+        }
+    }
+    // The call can do without some of its parties.
+    match unreachable.first() {
+        Some(why) if all.is_empty() => return Err(why.clone()),
+        _ => unreachable.into_iter().for_each(|why| verb.leave_out(why)),
     }
     if all.is_empty() || all.len() > NUMBERS_MAX || all.iter().any(String::is_empty) {
         return Err(verb.lacks("one to ten numbers"));
@@ -60,10 +88,22 @@ fn numbers(
         "to": all,
         "caller_id": verb.filled("callerId"),
         "timeout": verb.number("timeout", 1..=BRIDGE_TIMEOUT_MAX_SECONDS.into()),
-        "time_limit": verb.number("timeLimit", 1..=LONGEST_S),
-        "end_on_star": verb.flag("hangupOnStar"),
     });
-    Ok(Step::new("dial", data))
+    let add = |step: Step, (name, steps)| step.with_branch(name, steps);
+    Ok(screenings.into_iter().fold(Step::new("dial", data), add))
+}
+
+/// The steps for whoever answers, before the bridge.
+fn screening(noun: &Element<'_>, context: Context<'_>) -> Result<Vec<Step>, Message> {
+    let digits = noun.dtmf("sendDigits");
+    let mut steps =
+        Vec::from_iter(digits.map(|it| Step::new("send_dtmf", json!({ "digits": it }))));
+    if let Some(url) = noun.filled("url") {
+        // If the request fails, the party is bridged without an apology.
+        let request = context.request(noun, url)?;
+        steps.push(request.before(Step::new("noop", json!({})), None));
+    }
+    Ok(steps)
 }
 
 /// The user in a SIP URI of the account. Any other server would bypass the outbound policy.

@@ -44,16 +44,18 @@ pub struct Context<'a> {
 pub struct Translation {
     /// The first step, with the others below it; empty if the call ends.
     pub first: Fields,
-    /// What has no effect, each with its element.
+    /// What has no effect, each with its element. A feature that is left out has none.
     pub warnings: Vec<(String, Message)>,
 }
 
 /// A step that is not linked yet.
 #[derive(Clone)]
 pub(crate) struct Step {
-    module: &'static str,
+    pub(crate) module: &'static str,
     data: Value,
     then: Then,
+    /// Children beside those that `then` gives it.
+    branches: Fields,
     pub(crate) repeat: Option<Repeat>,
 }
 
@@ -70,7 +72,7 @@ impl Step {
     /// Settings that are null are left out.
     pub(crate) fn new(module: &'static str, mut data: Value) -> Self {
         data.as_object_mut().into_iter().for_each(|all| all.retain(|_, value| !value.is_null()));
-        Self { module, data, then: Then::Next, repeat: None }
+        Self { module, data, then: Then::Next, branches: Fields::new(), repeat: None }
     }
 
     /// No verb after it runs.
@@ -88,6 +90,11 @@ impl Step {
         self
     }
 
+    pub(crate) fn with_branch(mut self, name: String, steps: Vec<Self>) -> Self {
+        self.branches.extend(chain(steps, None).map(|first| (name, first.into())));
+        self
+    }
+
     fn is_last(&self) -> bool {
         matches!(self.then, Then::Nowhere | Then::Request(_, None))
     }
@@ -97,7 +104,7 @@ impl Step {
             Then::Next => vec![("_", next)],
             Then::Request(action, otherwise) => {
                 // Without its branch, a call would take the one to the action.
-                let end = || Self::new("hangup", json!({})).linked(None);
+                let end = || Self::new("noop", json!({})).linked(None);
                 let otherwise = otherwise.map(|branch| (branch, Some(next.unwrap_or_else(end))));
                 [("_", Some(action.linked(None)))].into_iter().chain(otherwise).collect()
             }
@@ -107,9 +114,14 @@ impl Step {
         Fields::from_iter([
             ("module".to_owned(), self.module.into()),
             ("data".to_owned(), self.data),
-            ("children".to_owned(), Fields::from_iter(children).into()),
+            ("children".to_owned(), Fields::from_iter(children.chain(self.branches)).into()),
         ])
     }
+}
+
+/// The first of these steps, with the others and then `rest` below it.
+pub(crate) fn chain(steps: Vec<Step>, rest: Option<Fields>) -> Option<Fields> {
+    steps.into_iter().rev().fold(rest, |next, step| Some(step.linked(next)))
 }
 
 impl Context<'_> {
@@ -118,23 +130,35 @@ impl Context<'_> {
         self.step_for(url, method).linked(None)
     }
 
+    /// The step that plays the audio at a URL.
+    pub fn play(self, url: &str) -> Fields {
+        Step::new("play", json!({ "id": url, "terminators": [] })).linked(None)
+    }
+
     fn step_for(self, url: &str, method: &str) -> Step {
-        let data = json!({
+        Step::new("pivot", self.server(url, method)).last()
+    }
+
+    /// The settings of a pivot.
+    pub(crate) fn server(self, url: &str, method: &str) -> Value {
+        json!({
             "voice_url": url,
             "method": method,
             "req_format": "twiml",
             "req_timeout_ms": TIMEOUT_MS,
             "api_key_id": Some(self.api_key_id).filter(|id| !id.is_empty()),
             "pvt_cookies": Some(self.cookies).filter(|jar| !jar.is_empty()),
-        });
-        Step::new("pivot", data).last()
+        })
     }
 
     /// The request to `url` with the element's `method`. An empty URL is that of the response.
     pub(crate) fn request(self, element: &Element<'_>, url: &str) -> Result<Step, Message> {
-        let known = |it: &str| ["get", "post"].into_iter().find(|own| own.eq_ignore_ascii_case(it));
-        let method = element.parsed("method", known).unwrap_or("post");
-        Ok(self.step_for(self.resolve(element, url)?.as_str(), method))
+        Ok(self.step_for(self.resolve(element, url)?.as_str(), element.method("method")))
+    }
+
+    /// The URL in an attribute that the call can do without. A wrong one is a warning.
+    pub(crate) fn callback(self, element: &Element<'_>, name: &'static str) -> Option<String> {
+        element.parsed(name, |url| self.resolve(element, url).ok()).map(String::from)
     }
 
     pub(crate) fn resolve(self, element: &Element<'_>, written: &str) -> Result<Url, Message> {
@@ -144,13 +168,13 @@ impl Context<'_> {
     }
 }
 
-/// Translates a response.
-///
-/// # Errors
-/// If it is no TwiML, or asks for something that fipple cannot do. None of it runs then.
-pub fn translate(xml: &str, context: Context<'_>) -> Result<Translation, Message> {
+fn too_long() -> Message {
+    message!("the response has more than {0} steps: use <Redirect>", STEPS_MAX)
+}
+
+/// Reads a response, whose root is then `<Response>`.
+pub(crate) fn parse(xml: &str) -> Result<Document<'_>, Message> {
     let xml = xml.trim_start_matches('\u{feff}').trim();
-    let too_long = || message!("the response has more than {0} steps: use <Redirect>", STEPS_MAX);
     if xml.split('<').skip(1).filter(|tag| !tag.starts_with('/')).count() > ELEMENTS_MAX {
         return Err(too_long());
     }
@@ -160,21 +184,66 @@ pub fn translate(xml: &str, context: Context<'_>) -> Result<Translation, Message
         return Err(unreadable(&"too many attributes"));
     }
     let document = Document::parse(xml).map_err(|error| unreadable(&short(&error.to_string())))?;
-    let warnings = Warnings::default();
-    let root = Element::new(document.root_element(), &warnings);
-    if root.name() != "Response" {
-        return Err(unreadable(&format_args!("<{}>", short(root.name()))));
+    match document.root_element().tag_name().name() {
+        "Response" => Ok(document),
+        other => Err(unreadable(&format_args!("<{}>", short(other)))),
     }
+}
+
+/// Translates a response.
+///
+/// # Errors
+/// If it is no TwiML, or the call cannot do without something that fipple lacks. None of it runs
+/// then.
+pub fn translate(xml: &str, context: Context<'_>) -> Result<Translation, Message> {
+    let document = parse(xml)?;
+    let warnings = Warnings::default();
     let mut steps = Vec::new();
-    for verb in root.children() {
-        steps.extend(verbs::steps(&verb, context, steps.is_empty())?);
+    let mut is_ringing = true;
+    for (index, verb) in Element::new(document.root_element(), &warnings).children().enumerate() {
+        let own = verbs::steps(&verb, context)?;
+        if let Some(first) = own.first().filter(|_| is_ringing) {
+            let answer = Answer::of(&verb, index == 0, first);
+            steps.extend((answer == Answer::Before).then(|| Step::new("answer", json!({}))));
+            is_ringing = answer == Answer::Later;
+        }
+        steps.extend(own);
         if steps.len() > STEPS_MAX {
             return Err(too_long());
         } else if steps.last().is_some_and(Step::is_last) {
             break;
         }
     }
-    let steps = unrolled(steps).ok_or_else(too_long)?;
-    let first = steps.into_iter().rev().fold(None, |next, step| Some(step.linked(next)));
+    let first = chain(unrolled(steps).ok_or_else(too_long)?, None);
     Ok(Translation { first: first.unwrap_or_default(), warnings: warnings.take() })
+}
+
+/// When a verb answers a call that still rings.
+#[derive(PartialEq, Eq)]
+enum Answer {
+    Before,
+    /// Its first step does, once its audio is ready or the called party has answered.
+    Itself,
+    Later,
+}
+
+impl Answer {
+    /// Only `<Reject>` refuses a call: a carrier would try a refused one again.
+    fn of(verb: &Element<'_>, is_first: bool, step: &Step) -> Self {
+        match (verb.name(), step.module) {
+            ("Reject" | "Redirect" | "Start", _) => Self::Later,
+            ("Pause", _) if is_first => Self::Later,
+            ("Dial", _) if verb.node().attribute("answerOnBridge").is_some_and(is_true) => {
+                Self::Itself
+            }
+            (_, "tts" | "play" | "collect_dtmf" | "record_caller" | "send_dtmf" | "stream") => {
+                Self::Itself
+            }
+            _ => Self::Before,
+        }
+    }
+}
+
+fn is_true(value: &str) -> bool {
+    value.trim().eq_ignore_ascii_case("true")
 }

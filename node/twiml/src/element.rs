@@ -3,34 +3,29 @@
 use std::cell::RefCell;
 use std::ops::RangeInclusive;
 
+use fipple_callflow::is_dtmf;
 use fipple_message::{Message, message};
 use roxmltree::Node;
 
-/// Attributes without which an application would not work as its author means, each with the values
-/// that ask for nothing. Any other unknown attribute is only a warning, as at Twilio.
-const UNSUPPORTED: [(&str, &[&str]); 19] = [
-    ("amdStatusCallback", &[]),
-    ("byoc", &[]),
-    ("coach", &[]),
-    ("digits", &[]),
-    ("eventCallbackUrl", &[]),
-    ("hangupOnStar", &["false"]),
-    ("input", &["dtmf"]),
-    ("machineDetection", &[]),
-    ("partialResultCallback", &[]),
-    ("password", &[]),
-    ("record", &["do-not-record", "false"]),
-    ("recordingStatusCallback", &[]),
-    ("referUrl", &[]),
-    ("sendDigits", &[]),
-    ("sequential", &["false"]),
-    ("statusCallback", &[]),
-    ("transcribe", &["false"]),
-    ("transcribeCallback", &[]),
-    ("url", &[]),
+/// Attributes that a call cannot do without. A coach would be heard by all.
+const ESSENTIAL: [&str; 2] = ["coach", "password"];
+
+/// Attributes of features that fipple leaves out, each with the value that asks for nothing. Any
+/// other unknown attribute is only a warning, as at Twilio.
+const SIDE_FEATURES: [(&str, &str); 10] = [
+    ("amdStatusCallback", ""),
+    ("byoc", ""),
+    ("eventCallbackUrl", ""),
+    ("machineDetection", ""),
+    ("partialResultCallback", ""),
+    ("record", "do-not-record"),
+    ("recordingStatusCallback", ""),
+    ("referUrl", ""),
+    ("sequential", "false"),
+    ("statusCallback", ""),
 ];
 
-/// Where each warning is, and what it says.
+/// Where each warning is, and what it says. A feature that is left out has no place.
 pub(crate) type Warnings = RefCell<Vec<(String, Message)>>;
 
 /// An element of a response.
@@ -117,28 +112,45 @@ impl<'a> Element<'a> {
         message!("<{0}> needs {1}", short(self.name()), Message::plain(&what))
     }
 
+    /// The call continues without a feature.
+    pub(crate) fn leave_out(&self, why: Message) {
+        self.warnings.borrow_mut().push((String::new(), why));
+    }
+
+    /// Says that an attribute, or one of its values, is not supported.
+    pub(crate) fn without(&self, attribute: &str) -> Message {
+        message!("{0} in <{1}> is not supported", short(attribute), short(self.name()))
+    }
+
     /// Judges the attributes that have not been read.
     pub(crate) fn finish(&self) -> Result<(), Message> {
         let read = self.read.borrow();
         let own = self.node.attributes().filter(|it| it.namespace().is_none());
         for attribute in own.filter(|it| !read.contains(&it.name()) && !it.value().is_empty()) {
-            let (name, value) = (attribute.name(), attribute.value().trim().to_ascii_lowercase());
-            match UNSUPPORTED.iter().find(|(known, _)| *known == name) {
-                Some((_, harmless)) if harmless.contains(&value.as_str()) => {}
-                Some(_) => {
-                    // A URL or a password is not for everybody who reads the timeline.
-                    let is_word =
-                        value.chars().all(|it| it.is_ascii_lowercase() || " -".contains(it));
-                    let shown = if is_word && name != "password" { &value } else { "…" };
-                    let written = format!("{name}=\"{}\"", short(shown));
-                    return Err(message!("{0} in <{1}> is not supported", written, self.name()));
-                }
+            let name = attribute.name();
+            match SIDE_FEATURES.iter().find(|(known, _)| *known == name) {
+                _ if ESSENTIAL.contains(&name) => return Err(self.without(name)),
+                Some((_, harmless)) if attribute.value().trim().eq_ignore_ascii_case(harmless) => {}
+                Some(_) => self.leave_out(self.without(name)),
                 None => {
                     self.warn(message!("`{0}` is unknown here, and has no effect", short(name)))
                 }
             }
         }
         Ok(())
+    }
+
+    /// `get` or `post`.
+    pub(crate) fn method(&self, name: &'static str) -> &'static str {
+        let known = |value: &str| {
+            ["get", "post"].into_iter().find(|method| method.eq_ignore_ascii_case(value))
+        };
+        self.parsed(name, known).unwrap_or("post")
+    }
+
+    /// The digits and pauses to send.
+    pub(crate) fn dtmf(&self, name: &'static str) -> Option<&'a str> {
+        self.parsed(name, |digits| is_dtmf(digits).then_some(digits))
     }
 }
 

@@ -7,14 +7,20 @@ pub mod cookies;
 mod dial;
 mod document;
 mod element;
+mod gather;
+pub mod messaging;
+mod opening;
 mod parameters;
 mod prompts;
+mod recording;
 mod repeats;
 pub mod sid;
 #[cfg(test)]
 mod tests;
 mod verbs;
+mod voices;
 
 pub use dial::sip_user;
 pub use document::{Context, Translation, translate};
-pub use parameters::{API_VERSION, date, parameters, recording_path, signature};
+pub use opening::{Opening, Recorded};
+pub use parameters::{API_VERSION, date, parameters, period, recording_path, signature};

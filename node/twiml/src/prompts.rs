@@ -9,6 +9,7 @@ use crate::document::{Context, Step};
 use crate::element::{Element, short};
 use crate::repeats::Repeat;
 use crate::sid;
+use crate::voices::Voice;
 
 /// How often `loop="0"` plays, as at Twilio.
 const LOOPS_MAX: u64 = 1_000;
@@ -19,12 +20,6 @@ const LANGUAGE_MAX_BYTES: usize = 35;
 /// The longest pause, in seconds.
 const PAUSE_MAX_S: u64 = 86_400;
 
-/// Twilio's own male voice, and the commonest of Amazon's. Every other name is a female voice.
-const MALE_VOICES: [&str; 12] = [
-    "man", "Arthur", "Brian", "Daniel", "Enrique", "Gregory", "Hans", "Joey", "Mathieu", "Matthew",
-    "Miguel", "Stephen",
-];
-
 /// The steps for a prompt; none if the element is another verb. Only in a `<Gather>` does a digit
 /// stop them.
 pub(crate) fn steps(
@@ -33,13 +28,19 @@ pub(crate) fn steps(
     is_question: bool,
 ) -> Result<Option<Vec<Step>>, Message> {
     let mut bytes = 0;
+    let mut first = None;
     let mut all = match element.name() {
         "Say" => {
             let parts = parts(element);
             bytes = parts.iter().map(String::len).sum();
             say(element, parts)
         }
-        "Play" => vec![play(element, context)?],
+        "Play" => {
+            let digits = element.dtmf("digits");
+            first = digits.map(|digits| Step::new("send_dtmf", json!({ "digits": digits })));
+            let has_audio = element.filled("digits").is_none() || !element.text().is_empty();
+            Vec::from_iter(has_audio.then(|| play(element, context)).transpose()?)
+        }
         "Pause" => {
             let seconds = element.number("length", 0..=PAUSE_MAX_S).unwrap_or(1);
             return Ok(Some(vec![Step::new("sleep", json!({ "duration": seconds }))]));
@@ -60,15 +61,18 @@ pub(crate) fn steps(
         all.push(last);
     }
     let whole = |step: Step| if is_question { step } else { step.with("terminators", json!([])) };
-    Ok(Some(all.into_iter().map(whole).collect()))
+    Ok(Some(first.into_iter().chain(all.into_iter().map(whole)).collect()))
+}
+
+/// An element's `language`.
+pub(crate) fn language<'a>(element: &Element<'a>) -> Option<&'a str> {
+    element.parsed("language", |tag| (tag.len() <= LANGUAGE_MAX_BYTES).then_some(tag))
 }
 
 fn say(element: &Element<'_>, parts: Vec<String>) -> Vec<Step> {
-    let name = element.filled("voice").unwrap_or_default();
-    let name = name.trim_start_matches("Polly.").split('-').next().unwrap_or_default();
-    let voice = MALE_VOICES.contains(&name).then_some("male");
-    let language =
-        element.parsed("language", |tag| (tag.len() <= LANGUAGE_MAX_BYTES).then_some(tag));
+    let named = Voice::named(element.filled("voice").unwrap_or_default());
+    let voice = named.is_male.then_some("male");
+    let language = language(element).or(named.language.filter(|it| it.len() <= LANGUAGE_MAX_BYTES));
     let step =
         |text| Step::new("tts", json!({ "text": text, "voice": voice, "language": language }));
     parts.into_iter().map(step).collect()
@@ -121,9 +125,6 @@ fn parts(say: &Element<'_>) -> Vec<String> {
 fn play(element: &Element<'_>, context: Context<'_>) -> Result<Step, Message> {
     let written = element.text();
     if written.is_empty() {
-        // It may have had `digits` instead.
-        element.attribute("loop");
-        element.finish()?;
         return Err(element.lacks("an HTTP or HTTPS URL"));
     }
     Ok(Step::new("play", json!({ "id": audio(element, context, &written)? })))

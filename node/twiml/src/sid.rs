@@ -1,4 +1,4 @@
-//! Twilio's names for accounts, calls and recordings.
+//! Twilio's names for accounts, calls, recordings and messages.
 
 pub use fipple_audio::twilio::{call_of, call_sid as of_call};
 
@@ -23,4 +23,24 @@ pub fn of_recording(id: &str) -> String {
 /// The ID of the recording with this SID.
 pub fn recording_of(sid: &str) -> Option<String> {
     sid.strip_prefix("RE").map(|rest| format!("{RECORDING}{rest}"))
+}
+
+/// The SID of the transcript of the recording with this ID.
+pub fn of_transcription(recording: &str) -> String {
+    of_recording(recording).replacen("RE", "TR", 1)
+}
+
+/// The ID of the recording whose transcript has this SID.
+pub fn transcribed_by(sid: &str) -> Option<String> {
+    sid.strip_prefix("TR").map(|rest| format!("{RECORDING}{rest}"))
+}
+
+/// The SID of the text message with this ID.
+pub fn of_message(id: &str) -> String {
+    format!("SM{id}")
+}
+
+/// The ID of the text message with this SID.
+pub fn message_of(sid: &str) -> Option<&str> {
+    sid.strip_prefix("SM")
 }

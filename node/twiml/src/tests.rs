@@ -76,7 +76,13 @@ fn every_verb_has_steps() {
         (r#"<Dial answerOnBridge="true" action="/a"><Number>101</Number></Dial>"#, "dial pivot"),
         ("<Dial><Sip>sip:ann@shop.example;transport=tls</Sip></Dial>", "answer dial"),
         (r#"<Dial><Conference waitUrl="">Room</Conference></Dial>"#, "answer conference"),
-        (r#"<Start><Stream url="wss://a.example"/></Start><Pause/>"#, "listen sleep"),
+        (r#"<Start><Stream url="wss://a.example"/></Start><Pause/>"#, "listen answer sleep"),
+        (r#"<Gather><Pause/></Gather>"#, "answer sleep collect_dtmf pivot"),
+        (r#"<Gather input="dtmf speech" hints="a" language="de-DE"/>"#, "collect_dtmf pivot"),
+        (r#"<Play digits="1w2"/>"#, "send_dtmf"),
+        (r#"<Dial record="record-from-answer">1</Dial>"#, "answer record_call dial record_call"),
+        (r#"<Dial timeLimit="9"><Conference>A</Conference></Dial>"#, "answer conference"),
+        (r#"<Record transcribe="true" transcribeCallback="/t"/>"#, "record_caller pivot"),
         (
             r#"<Connect><Stream url="wss://a"><Parameter name="a" value="b"/></Stream></Connect>"#,
             "stream",
@@ -89,13 +95,9 @@ fn every_verb_has_steps() {
 #[test]
 fn what_fipple_cannot_do_is_named() {
     for (verbs, why) in [
-        (r#"<Gather input="dtmf speech"/>"#, r#"input="dtmf speech" in <Gather> is not supported"#),
         ("<Enqueue>q</Enqueue>", "<Enqueue> in <Response> is not supported"),
         ("<Dial><Client>ann</Client></Dial>", "<Client> in <Dial> is not supported"),
         ("<Gather><Dial>1</Dial></Gather>", "<Dial> in <Gather> is not supported"),
-        (r#"<Dial><Number url="https://a:b@c">1</Number></Dial>"#, r#"url="…" in <Number>"#),
-        (r#"<Dial record="record-from-answer">1</Dial>"#, "record="),
-        (r#"<Play digits="12"/>"#, "digits="),
         ("<Dial><Sip>sip:1@elsewhere.example</Sip></Dial>", "sip:USER@shop.example"),
         ("<Dial><Sip>sip:1@shop.example.evil.example</Sip></Dial>", "sip:USER@shop.example"),
         ("<Play>file:///etc/passwd</Play>", "<Play> needs an HTTP or HTTPS URL"),
@@ -110,6 +112,36 @@ fn what_fipple_cannot_do_is_named() {
     }
     assert!(translated("<html/>").unwrap_err().contains("<html>"));
     assert!(translated(r#"<!DOCTYPE r [<!ENTITY a "b">]><Response/>"#).is_err());
+}
+
+#[test]
+fn a_side_feature_is_left_out_and_its_verb_runs() {
+    for (verbs, why) in [
+        (r#"<Dial><Number machineDetection="Enable">1</Number></Dial>"#, "machineDetection"),
+        ("<Dial><Number>1</Number><Client>ann</Client></Dial>", "<Client>"),
+        (r#"<Gather input="speech" partialResultCallback="/p"/>"#, "partialResultCallback"),
+        ("<Start><Transcription/></Start><Pause/>", "<Transcription>"),
+        ("<Sms>Hi</Sms><Say>Bye</Say>", "<Sms>"),
+    ] {
+        let Translation { first, warnings } =
+            translated(&format!("<Response>{verbs}</Response>")).unwrap();
+        let [(place, warning)] = &warnings[..] else { panic!("{verbs}: {warnings:?}") };
+        assert!(!first.is_empty() && place.is_empty() && warning.value.contains(why), "{verbs}");
+    }
+}
+
+#[test]
+fn a_text_gets_replies_in_their_order() {
+    let url = Url::parse("https://app.example/sms").unwrap();
+    let cookies = &Fields::new();
+    let context = Context { url: Some(&url), account: "a", realm: "", api_key_id: "", cookies };
+    let xml = r#"<Response><Message>One</Message><Message to="+1" action="state"><Body>Two</Body>
+                 <Media>https://a/b.png</Media></Message><Redirect>next</Redirect></Response>"#;
+    let response = messaging::read(xml, context).unwrap();
+    assert_eq!(Vec::from_iter(response.replies.iter().map(|it| &*it.body)), ["One", "Two"]);
+    assert_eq!(response.replies[1].status_url.as_deref(), Some("https://app.example/state"));
+    assert_eq!(response.redirect, Some(("https://app.example/next".into(), "post")));
+    assert_eq!(response.warnings.len(), 1);
 }
 
 #[test]
@@ -208,10 +240,11 @@ fn a_signature_covers_the_url_and_the_sorted_form() {
 /// Elements and attributes that exist, in any nesting and with any values.
 fn markup() -> impl Strategy<Value = String> {
     let name = "Say|Play|Pause|Gather|Record|Dial|Number|Sip|Conference|Redirect|Reject|Hangup|\
-                Connect|Start|Stream|Parameter|break|say-as";
+                Connect|Start|Stream|Parameter|break|say-as|Recording|Message|Body";
     let attribute = "(action|method|timeout|numDigits|finishOnKey|loop|length|url|waitUrl|voice|\
-                     maxLength|callerId|timeLimit|track|reason)";
-    let value = "[0-9]{0,22}|true|wss://a|/[a-zé%]{0,5}|sip:1@shop.example|[^<&\"]{0,8}";
+                     maxLength|callerId|timeLimit|track|reason|input|hints|speechTimeout|digits|\
+                     sendDigits|record|transcribe|transcribeCallback|hangupOnStar)";
+    let value = "[0-9]{0,22}|true|speech|wss://a|/[a-zé%]{0,5}|sip:1@shop.example|[^<&\"]{0,8}";
     let attributes = prop::collection::btree_map(attribute, value, 0..3);
     value.prop_recursive(3, 24, 4, move |inner| {
         (name, attributes.clone(), prop::collection::vec(inner, 0..4)).prop_map(

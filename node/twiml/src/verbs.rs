@@ -1,28 +1,25 @@
 //! The steps for each verb.
 
-use fipple_callflow::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS, is_stream_url, stream_wish};
+use fipple_callflow::{is_stream_url, stream_wish};
 use fipple_message::{Message, message};
 use fipple_model::Fields;
 use serde_json::json;
 
 use crate::document::{Context, Step};
 use crate::element::Element;
-use crate::{dial, prompts};
+use crate::{dial, gather, prompts, recording};
 
-/// The longest recording that `record_caller` makes, in seconds.
-const RECORDING_MAX_S: u64 = 1_800;
+/// Verbs that only accompany a call, so that it can continue without them.
+const SIDE_VERBS: [&str; 3] = ["Message", "Sms", "Stop"];
 
 /// The steps for a child of `<Response>`.
-pub(crate) fn steps(
-    verb: &Element<'_>,
-    context: Context<'_>,
-    is_first: bool,
-) -> Result<Vec<Step>, Message> {
+pub(crate) fn steps(verb: &Element<'_>, context: Context<'_>) -> Result<Vec<Step>, Message> {
     let steps = match verb.name() {
-        "Gather" => gather(verb, context)?,
-        "Record" => vec![record(verb, context)?],
+        "Gather" => gather::steps(verb, context)?,
+        "Record" => vec![recording::of_caller(verb, context)?],
         "Dial" => dial::steps(verb, context)?,
-        "Connect" | "Start" => vec![stream(verb, context)?],
+        "Connect" => vec![connect(verb, context)?],
+        "Start" => start(verb, context),
         "Redirect" => vec![context.request(verb, &verb.text())?],
         "Reject" => {
             let read =
@@ -30,87 +27,48 @@ pub(crate) fn steps(
             let code = verb.parsed("reason", read).map_or(603, |(_, code)| code);
             vec![Step::new("response", json!({ "code": code })).last()]
         }
-        // Only <Reject> refuses a call. A carrier would try a refused one again.
-        "Hangup" => {
-            let answer = is_first.then(|| Step::new("answer", json!({})));
-            answer.into_iter().chain([Step::new("hangup", json!({})).last()]).collect()
+        "Hangup" => vec![Step::new("hangup", json!({})).last()],
+        name if SIDE_VERBS.contains(&name) => {
+            verb.leave_out(verb.unsupported());
+            return Ok(Vec::new());
         }
         _ => prompts::steps(verb, context, false)?.ok_or_else(|| verb.unsupported())?,
     };
     let has_children = ["Connect", "Dial", "Gather", "Say", "Start"].contains(&verb.name());
-    match verb.children().next().filter(|_| !has_children) {
-        Some(child) => Err(child.unsupported()),
-        None => verb.finish().map(|()| steps),
+    if let Some(child) = verb.children().next().filter(|_| !has_children) {
+        child.leave_out(child.unsupported());
     }
+    verb.finish().map(|()| steps)
 }
 
-fn gather(verb: &Element<'_>, context: Context<'_>) -> Result<Vec<Step>, Message> {
-    let mut steps = Vec::new();
-    for prompt in verb.children() {
-        steps.extend(prompts::steps(&prompt, context, true)?.ok_or_else(|| prompt.unsupported())?);
-        prompt.finish()?;
-    }
-    let most = u64::from(DIGITS_MAX) - 1;
-    let longest_s = u64::from(DIGITS_TIMEOUT_MAX_MS) / 1_000;
-    let wait_ms = 1_000 * verb.number("timeout", 1..=longest_s).unwrap_or(5);
-    let keys = end_keys(verb);
-    let data = json!({
-        "max_digits": verb.number("numDigits", 1..=most).unwrap_or(most),
-        "timeout": wait_ms,
-        "interdigit_timeout": wait_ms,
-        "any_digit": keys.as_ref().is_some_and(Vec::is_empty).then_some(true),
-        "terminators": keys,
-    });
-    let action = context.request(verb, verb.attribute("action").unwrap_or_default())?;
-    let otherwise = (verb.flag("actionOnEmptyResult") != Some(true)).then_some("timeout");
-    steps.push(Step::new("collect_dtmf", data).before(action, otherwise));
-    Ok(steps)
-}
-
-/// The digits of `finishOnKey`, which can be empty.
-fn end_keys(verb: &Element<'_>) -> Option<Vec<String>> {
-    let is_key = |key: char| key.is_ascii_digit() || "*#".contains(key);
-    let read =
-        |keys: &str| keys.chars().all(is_key).then(|| keys.chars().map(String::from).collect());
-    match verb.attribute("finishOnKey")? {
-        "" => Some(Vec::new()),
-        _ => verb.parsed("finishOnKey", read),
-    }
-}
-
-fn record(verb: &Element<'_>, context: Context<'_>) -> Result<Step, Message> {
-    let status = verb.filled("recordingStatusCallback").map(|url| context.resolve(verb, url));
-    // fipple never trims.
-    verb.parsed("trim", |trim| (trim == "do-not-trim").then_some(()));
-    verb.parsed("recordingStatusCallbackMethod", |it| {
-        it.eq_ignore_ascii_case("post").then_some(())
-    });
-    verb.parsed("recordingStatusCallbackEvent", |event| (event == "completed").then_some(()));
-    let data = json!({
-        "time_limit": verb.number("maxLength", 1..=RECORDING_MAX_S),
-        "silence": verb.number("timeout", 0..=600),
-        "terminators": end_keys(verb),
-        "beep": verb.flag("playBeep"),
-        "status_url": status.transpose()?.map(String::from),
-        "req_format": "twiml",
-        "api_key_id": context.api_key_id,
-    });
-    let step = Step::new("record_caller", data);
-    // TwiML in a REST request has no URL to come back to.
-    if context.url.is_none() && verb.filled("action").is_none() {
-        return Ok(step);
-    }
-    let action = context.request(verb, verb.attribute("action").unwrap_or_default())?;
-    Ok(step.before(action.with("after_hangup", true), Some("empty")))
-}
-
-/// `<Connect>` lets the caller talk to an application, and `<Start>` lets one listen.
-fn stream(verb: &Element<'_>, context: Context<'_>) -> Result<Step, Message> {
-    let (listens, mut nouns) = (verb.name() == "Start", verb.children());
+/// `<Connect>` lets the caller talk to an application.
+fn connect(verb: &Element<'_>, context: Context<'_>) -> Result<Step, Message> {
+    let mut nouns = verb.children();
     let noun = nouns.next().ok_or_else(|| verb.lacks("a <Stream>"))?;
     if let Some(other) = nouns.next() {
         return Err(other.unsupported());
-    } else if noun.name() != "Stream" {
+    }
+    let step = stream(&noun, context, false)?;
+    Ok(match verb.filled("action") {
+        Some(action) => step.before(context.request(verb, action)?, None),
+        None => step,
+    })
+}
+
+/// Whatever `<Start>` begins runs beside the call, which can do without it.
+fn start(verb: &Element<'_>, context: Context<'_>) -> Vec<Step> {
+    let step = |noun: Element<'_>| {
+        let step = match noun.name() {
+            "Recording" => recording::of_call(&noun, context),
+            _ => stream(&noun, context, true),
+        };
+        step.map_err(|why| noun.leave_out(why)).ok()
+    };
+    verb.children().filter_map(step).collect()
+}
+
+fn stream(noun: &Element<'_>, context: Context<'_>, listens: bool) -> Result<Step, Message> {
+    if noun.name() != "Stream" {
         return Err(noun.unsupported());
     }
     let url = noun.filled("url").filter(|url| is_stream_url(url));
@@ -142,9 +100,5 @@ fn stream(verb: &Element<'_>, context: Context<'_>) -> Result<Step, Message> {
     if data.as_object().is_none_or(|data| stream_wish(data, listens, ("", "")).is_err()) {
         return Err(message!("the parameters of a <Stream> can have up to 1,000 bytes"));
     }
-    let step = Step::new(if listens { "listen" } else { "stream" }, data);
-    Ok(match verb.filled("action").filter(|_| !listens) {
-        Some(action) => step.before(context.request(verb, action)?, None),
-        None => step,
-    })
+    Ok(Step::new(if listens { "listen" } else { "stream" }, data))
 }

@@ -108,6 +108,10 @@ impl Switch {
         let was_waiting = room.awaits_moderator;
         room.awaits_moderator &= !member.is_moderator;
         room.members.insert(number, member);
+        self.modify(uuid, |channel| {
+            channel.variables.set("conference_name", name);
+            channel.variables.set("conference_member_id", number.to_string());
+        });
         let origin = ("conference_member.c", "conference_member_add", "962");
         self.tell_member(name, number, &Deed { origin, action: "add-member", more: &[] });
         self.tell_parties_of_entry(name, uuid, was_waiting);

@@ -7,11 +7,22 @@ use crate::cause::Cause;
 use crate::channel::{CallState, DialPurpose, Dialling, Endpoint, Next, Then, Uuid};
 use crate::config::Answer;
 use crate::dial_string::{DialLeg, value_of};
+use crate::dialplan::Action;
 use crate::far_end::{Act, Script, Step, steps_of, unanswered};
 use crate::ledger::HungUpBy;
 use crate::party::Note;
 use crate::sip;
 use crate::switch::{Switch, Timer};
+
+/// The `group_confirm_key` that runs an application instead of asking for a key.
+const EXEC: &str = "exec";
+
+impl Dialling {
+    /// What somebody who has answered has to press.
+    pub(crate) fn awaited_key(&self) -> Option<&str> {
+        self.key.as_deref().filter(|key| *key != EXEC)
+    }
+}
 
 impl Switch {
     /// Lets a created leg ring: from now on its far end acts.
@@ -108,7 +119,12 @@ impl Switch {
         let Some(key) = value("group_confirm_key").map(str::to_owned) else {
             return self.leg_wins(attempt, uuid);
         };
-        if channel.dialling.as_ref().is_none_or(|dialling| dialling.key.is_some()) {
+        let is_script = key == EXEC;
+        let Some(dialling) = &channel.dialling else { return };
+        if dialling.key.is_some() {
+            if is_script && channel.stack.is_empty() {
+                self.leg_confirms(attempt, uuid);
+            }
             return;
         }
         let seconds =
@@ -119,7 +135,6 @@ impl Switch {
             let cause = Cause::named("DESTINATION_OUT_OF_ORDER");
             return self.hang_up(uuid, cause, HungUpBy::Switch);
         }
-        self.tell_party(uuid, || Note::Hears(file));
         self.modify(uuid, |channel| {
             if let Some(dialling) = &mut channel.dialling {
                 dialling.key = Some(key);
@@ -132,6 +147,11 @@ impl Switch {
         if let Some(at) = extended {
             self.arm(at, Timer::Attempt(attempt));
         }
+        if let Some((application, argument)) = file.split_once(' ').filter(|_| is_script) {
+            self.execute(uuid, Action::new(application, argument), None);
+            return self.make_runnable(uuid);
+        }
+        self.tell_party(uuid, || Note::Hears(file));
         self.digits_for_dialled(uuid);
     }
 
@@ -139,18 +159,24 @@ impl Switch {
     pub(crate) fn digits_for_dialled(&mut self, uuid: &Uuid) {
         let Some(channel) = self.channels.get_mut(uuid) else { return };
         let Some(dialling) = &channel.dialling else { return };
-        let Some(key) = dialling.key.as_ref().filter(|key| channel.digits.len() >= key.len())
+        let Some(key) = dialling.awaited_key().filter(|key| channel.digits.len() >= key.len())
         else {
             return;
         };
-        let (attempt, is_right) = (dialling.attempt, channel.digits.starts_with(key.as_str()));
+        let (attempt, is_right) = (dialling.attempt, channel.digits.starts_with(key));
         channel.digits.clear();
         if is_right {
+            self.leg_confirms(attempt, uuid);
+        }
+    }
+
+    fn leg_confirms(&mut self, attempt: AttemptId, uuid: &Uuid) {
+        self.modify(uuid, |channel| {
             for name in ["key", "file", "error_file", "cancel_timeout", "read_timeout"] {
                 channel.variables.unset(&format!("group_confirm_{name}"));
             }
-            self.leg_wins(attempt, uuid);
-        }
+        });
+        self.leg_wins(attempt, uuid);
     }
 
     /// The dialled phone rings.

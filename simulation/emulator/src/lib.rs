@@ -80,6 +80,7 @@ pub mod pstn;
 pub mod random;
 pub mod registrar;
 pub mod server;
+pub mod stream_leg;
 pub mod texts;
 pub mod tie_lines;
 pub mod time;

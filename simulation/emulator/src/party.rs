@@ -18,6 +18,9 @@ pub const PARTY_NOTES_MAX: usize = 1_024;
 /// Loopbacks in a row that audio and DTMF pass. Two that are bridged to each other make a circle.
 const LOOPBACKS_MAX: usize = 8;
 
+/// How long any answer takes. Tests should not wait for speech that nobody hears.
+const WORDS_TAKE: Duration = Duration::from_millis(500);
+
 /// A party's number on its switch, never used twice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartyId(u64);
@@ -71,6 +74,8 @@ pub struct PartyState {
     pub leg: Option<Uuid>,
     /// The first half of a loopback whose applications it has heard: see [`Switch::leg_behind`].
     pub loopback: Option<Uuid>,
+    /// The living legs that were dialled for it.
+    pub dialled: Vec<Uuid>,
     /// What the call does.
     pub situation: Situation,
     /// What has happened since the last look, each with its time in Unix milliseconds.
@@ -86,6 +91,8 @@ struct Party {
     /// The living legs that were dialled for it, with their numbers.
     dialled: BTreeMap<Uuid, String>,
     notes: VecDeque<(u64, Note)>,
+    /// Its answer to a question that takes speech, until that is recorded.
+    words: Option<String>,
 }
 
 impl Party {
@@ -142,9 +149,10 @@ impl Switch {
         let party = self.parties.all.get_mut(&id)?;
         let (leg, notes) = (party.leg.clone(), party.notes.drain(..).collect());
         let loopback = party.loopback.clone();
+        let dialled = party.dialled.keys().cloned().collect();
         let channel = leg.as_ref().and_then(|leg| self.channels.get(&self.leg_behind(leg)));
         let situation = channel.map_or(Situation::Listening, |channel| self.situation(channel));
-        Some(PartyState { leg, loopback, situation, notes })
+        Some(PartyState { leg, loopback, dialled, situation, notes })
     }
 
     /// A party does something, unless it has no call.
@@ -183,6 +191,33 @@ impl Switch {
         true
     }
 
+    /// A party answers a question in words, which the recording then has in place of audio.
+    /// Returns `false` if the question takes only digits.
+    pub fn party_says(&mut self, id: PartyId, words: &str) -> bool {
+        let leg = self.parties.all.get(&id).and_then(|party| party.leg.as_ref());
+        let takes_speech = leg.is_some_and(|leg| self.takes_speech(&self.leg_behind(leg)));
+        if let Some(party) = self.parties.all.get_mut(&id).filter(|_| takes_speech) {
+            party.words = Some(words.to_owned());
+        }
+        takes_speech
+    }
+
+    /// Whether `fipple_speech.lua` asks this leg's question. A party answers that before its
+    /// recording begins, so the recording is none of the party's turns.
+    pub(crate) fn takes_speech(&self, uuid: &Uuid) -> bool {
+        self.channel_variable(uuid, "fipple_speech").is_some_and(|mode| !mode.is_empty())
+    }
+
+    /// How long this leg's party speaks into the recording that begins.
+    pub(crate) fn speech_length(&self, uuid: &Uuid) -> Duration {
+        let party = self.party_at(uuid).and_then(|id| self.parties.all.get(&id));
+        party.and_then(|party| party.words.as_ref()).map_or(Duration::ZERO, |_| WORDS_TAKE)
+    }
+
+    pub(crate) fn take_words(&mut self, id: PartyId) -> String {
+        self.parties.all.get_mut(&id).and_then(|party| party.words.take()).unwrap_or_default()
+    }
+
     /// Lets a wait for the party's first digit, or its recording, end if its time is up. Returns
     /// whether it has. Neither times out otherwise, so a busy machine cannot cost a party its turn.
     pub fn party_passes(&mut self, id: PartyId) -> bool {
@@ -204,7 +239,7 @@ impl Switch {
         let channel = self.party_at(uuid).and_then(|_| self.channels.get(uuid));
         channel.is_some_and(|channel| match channel.stack.last().map(|frame| &frame.doing) {
             Some(Doing::Digits(digits)) => digits.awaits_first() && channel.digits.is_empty(),
-            Some(Doing::Record { .. }) => true,
+            Some(Doing::Record { .. }) => !self.takes_speech(uuid),
             _ => false,
         })
     }
@@ -226,12 +261,12 @@ impl Switch {
 
     fn situation(&self, channel: &Channel) -> Situation {
         let partner = channel.bridged_to.as_ref().and_then(|uuid| self.channels.get(uuid));
-        let confirms = channel.dialling.as_ref().is_some_and(|it| it.key.is_some());
+        let confirms = channel.dialling.as_ref().is_some_and(|it| it.awaited_key().is_some());
         match channel.stack.last().map(|frame| &frame.doing) {
             _ if channel.hangup.is_some() => Situation::Listening,
             _ if confirms => Situation::Asked,
             Some(Doing::Digits(collection)) if collection.awaits_first() => Situation::Asked,
-            Some(Doing::Record { .. }) => Situation::Recorded,
+            Some(Doing::Record { .. }) if !self.takes_speech(&channel.uuid) => Situation::Recorded,
             _ if partner.is_some_and(Channel::is_answered) => Situation::Talking,
             _ => Situation::Listening,
         }

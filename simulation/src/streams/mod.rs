@@ -57,7 +57,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(6);
 
 /// What a node does when the switch calls it is up to its endpoint.
 pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
-    vec![("agent".to_owned(), vec![Step::new(Duration::ZERO, Act::Tries)])]
+    vec![fipple_emulator::stream_leg::habit()]
 }
 
 /// A call to the program.
@@ -179,7 +179,7 @@ impl Callers {
                 }
             }
         }
-        self.legs.retain(|_, leg| !leg.is_over);
+        self.legs.retain(|_, leg| !leg.is_over());
     }
 
     fn check(&mut self, world: &World, faults: &[Fault]) -> Result<(), String> {

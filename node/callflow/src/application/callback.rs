@@ -5,8 +5,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use fipple_model::{CdrVariables, words};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use xxhash_rust::xxh3::xxh3_64;
 
-use super::{ARRIVED, Report, Request, Status, request_id, results};
+use super::{ARRIVED, Report, Request, Status, recordings, request_id, results};
 
 /// The longest variable with cookies, in bytes. It has to fit into a step, beside a dial string.
 const WITH_COOKIES_MAX_BYTES: usize = 4_000;
@@ -21,6 +22,11 @@ words! {
         /// The call has ended during a step whose result a pivot was to report.
         Action = "action",
         Recording = "recording",
+        /// A recording is to be transcribed first.
+        Transcription = "transcription",
+        /// A text message has arrived, and the response can reply to it.
+        Message = "message",
+        MessageStatus = "message_status",
     }
 }
 
@@ -53,6 +59,9 @@ pub struct Callback {
     /// The recording that was running, and its result if it has ended before the call.
     recording: String,
     result: String,
+    /// What the paths of a recorded conversation's files begin with. Each gets its own request.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    files: String,
 }
 
 impl Callback {
@@ -75,11 +84,22 @@ impl Callback {
         Self { result: result.to_owned(), ..self.during_recording(id) }
     }
 
+    pub(crate) fn for_files(self, prefix: &str) -> Self {
+        Self { files: prefix.to_owned(), ..self }
+    }
+
+    /// Tells callbacks apart that may be about the same files.
+    fn digest(&self) -> String {
+        format!("{:08x}", xxh3_64(format!("{} {}", self.files, self.request.uri).as_bytes()) >> 32)
+    }
+
     /// The name and value of its variable on this leg.
     pub fn variable(mut self, leg: &str) -> (String, String) {
         let occasion = self.occasions().next().unwrap_or(Occasion::Completed);
         let mut name = occasion.variable(leg);
-        if occasion == Occasion::Recording {
+        if !self.files.is_empty() {
+            name += &self.digest();
+        } else if matches!(occasion, Occasion::Recording | Occasion::Transcription) {
             name.extend(self.recording.chars().rev().take(8));
         }
         if self.encoded().len() > WITH_COOKIES_MAX_BYTES {
@@ -131,24 +151,50 @@ impl Callback {
         let prefix = prefix(leg);
         let own = cdr.0.iter().filter(|(name, _)| name.starts_with(&prefix));
         let all = own.filter_map(|(_, value)| Self::read(value.as_str()?));
-        let mut due: Vec<_> = all.filter_map(|it| it.at_end(leg, cdr, ended_ms)).collect();
+        let mut due = Vec::new();
+        for callback in all {
+            match callback.files.as_str() {
+                "" => due.extend(callback.at_end(leg, cdr, ended_ms)),
+                _ => due.extend(callback.for_each_file(leg, cdr, ended_ms)),
+            }
+        }
         due.sort_by_key(|(_, request)| Report(&request.fields).seconds().is_some());
         due
+    }
+
+    fn for_each_file(
+        &self,
+        leg: &str,
+        cdr: CdrVariables<'_>,
+        ended_ms: u64,
+    ) -> Vec<(String, Request)> {
+        let request = |(id, result): (String, String)| {
+            let (_, mut request) = self.told(Occasion::Recording, Status::Completed, ended_ms)?;
+            request.fields.extend(results::of_recording(&result));
+            Some((format!("{id}-stored-{}", self.digest()), request))
+        };
+        recorded(leg, cdr, &self.files).filter_map(request).collect()
     }
 
     fn at_end(&self, leg: &str, cdr: CdrVariables<'_>, ended_ms: u64) -> Option<(String, Request)> {
         let occasion = self.occasions().last()?;
         let status = Status::at_end(cdr.answered_us() > 0, cdr.hangup_cause());
         let (mut id, mut request) = match occasion {
-            Occasion::Action | Occasion::Recording => self.told(occasion, status, ended_ms)?,
-            _ => self.told(Occasion::Completed, status, ended_ms)?,
+            _ if Occasion::OF_STATUS.contains(&occasion) => {
+                self.told(Occasion::Completed, status, ended_ms)?
+            }
+            _ => self.told(occasion, status, ended_ms)?,
         };
         let fields = &mut request.fields;
         if !self.recording.is_empty() {
             fields.extend(results::of_recording(&self.recording_result(cdr)?));
-            id = format!("{}-stored", self.recording);
+            let state = if occasion == Occasion::Transcription { "transcribed" } else { "stored" };
+            id = format!("{}-{state}", self.recording);
         } else if occasion == Occasion::Action {
             fields.extend(results::of_dial(&dial_result(cdr)));
+            if let Some((_, result)) = recorded(leg, cdr, cdr.named(recordings::OF_VERB)).last() {
+                fields.extend(results::of_recording(&result));
+            }
         } else {
             let seconds = cdr.billing_seconds().unwrap_or_default();
             fields.insert("Call-Duration".to_owned(), seconds.into());
@@ -168,6 +214,20 @@ impl Callback {
         let cut = || results::recording(&self.recording, seconds, results::HANGUP);
         known.map(str::to_owned).or_else(|| (seconds > 0).then(cut))
     }
+}
+
+/// The ID and the result of each file with audio whose path begins like this.
+fn recorded(
+    leg: &str,
+    cdr: CdrVariables<'_>,
+    prefix: &str,
+) -> impl Iterator<Item = (String, String)> + use<> {
+    let variables = cdr.0.iter().filter_map(|(name, value)| Some((&**name, value.as_str()?)));
+    let files = recordings::files(leg, variables, prefix).into_iter();
+    files.filter(|file| file.length_ms > 0).map(|file| {
+        let result = results::recording(&file.id, file.length_ms / 1_000, "");
+        (file.id, result)
+    })
 }
 
 /// The result of the dial during or after which a leg has ended.

@@ -4,8 +4,7 @@ use fipple_model::{Device, view};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Occasion, Status, results};
-use crate::carriers::meant;
+use super::{Occasion, Parties, Status, results};
 use crate::engine::{Fields, Turn};
 use crate::modules::{DEFAULT_COLLECTION, PREFIX, collections};
 
@@ -55,8 +54,11 @@ view! {
         call: &'a str = "Call-ID";
         /// A [`Status`].
         status: &'a str = "Call-Status";
-        /// `inbound`, or `outbound` for a call that an application has placed.
+        /// `inbound`; `outbound` for a call that an application has placed; `dialed` for the leg of
+        /// a `dial`.
         direction: &'a str = "Direction";
+        /// The call that has dialed this leg.
+        parent: Option<&'a str> = "Parent-Call-ID";
         /// The calling number.
         from: &'a str = "From";
         /// The caller's name.
@@ -67,6 +69,8 @@ view! {
         realm: &'a str = "To-Realm";
         /// The digits of the last unnamed collection.
         digits: Option<&'a str> = "Digits";
+        /// What the caller has said instead.
+        speech: Option<&'a str> = "Speech-Result";
         /// Headers of the INVITE.
         headers: Option<&'a Fields> = "Custom-SIP-Headers";
         /// The [`Status`] of the last dial.
@@ -81,6 +85,18 @@ view! {
         recording_seconds: u64 = "Recording-Duration";
         /// The digit that has ended it, or `hangup`.
         recording_end: Option<&'a str> = "Recording-Ended-By";
+        /// What has made it, in Twilio's words.
+        recording_source: &'a str = "Recording-Source" or "RecordVerb";
+        /// Its text; none if it has none.
+        transcript: Option<&'a str> = "Transcript";
+        /// The ID of a text message.
+        message: Option<&'a str> = "Message-ID";
+        /// Its text.
+        body: &'a str = "Body";
+        /// How many SMS it has taken.
+        parts: u64 = "Parts";
+        /// Its state, in Twilio's words.
+        message_status: &'a str = "Message-Status";
         /// The [`Occasion`] of a callback.
         event: Option<&'a str> = "Event";
         /// How long a call that has ended was answered.
@@ -137,6 +153,7 @@ impl Server<'_> {
         let mut consumed = Vec::from(unreported(&turn.facts.call));
         // Kazoo's servers get earlier digits again, as a variable.
         consumed.extend(self.is_twiml.then(|| format!("{PREFIX}{DEFAULT_COLLECTION}")));
+        consumed.push(results::SPEECH.to_owned());
         consumed.retain(|name| channel.contains_key(name));
         Request { consumed, ..self.with(fields) }
     }
@@ -161,23 +178,22 @@ impl Server<'_> {
 fn call_fields(turn: &Turn<'_>, is_twiml: bool) -> Fields {
     let (facts, account) = (turn.facts, &turn.program.account);
     let party = turn.calling_party();
-    let (direction, from, to) = match facts.placed() {
-        Some((from, to)) => ("outbound", from.to_owned(), to),
-        None if is_twiml => ("inbound", meant(turn, &facts.caller_number), &*turn.route.number),
-        None => ("inbound", facts.caller_as_received().to_owned(), &*turn.route.number),
-    };
+    let parties = Parties::of(turn, is_twiml);
+    let caller_name = if parties.is_inbound() { &*facts.caller_name } else { "" };
+    let Parties { direction, from, to, parent } = parties;
     let status = if facts.is_answered { Status::InProgress } else { Status::Ringing };
     let all = json!({
         "Account-ID": account.id,
         "Api-Version": "4.x",
         "Call-ID": facts.call,
         "Call-Status": if is_twiml { status.word() } else { "" },
-        "Caller-ID-Name": if facts.placed().is_some() { "" } else { &facts.caller_name },
+        "Caller-ID-Name": caller_name,
         "Caller-ID-Number": from,
         "Direction": direction,
         "From": from,
         "From-Realm": account.realm,
         "Language": party.language().unwrap_or_default(),
+        "Parent-Call-ID": parent,
         "Request": to,
         "Request-Realm": account.realm,
         "To": to,

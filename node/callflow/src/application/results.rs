@@ -1,5 +1,6 @@
 //! The results of steps. Channel variables keep them until a pivot has reported them.
 
+use fipple_protocol::inert::plain_value;
 use serde_json::Value;
 
 use super::Status;
@@ -10,6 +11,9 @@ pub(crate) const DIAL: &str = "fipple_result_dial";
 
 /// `ID SECONDS DIGIT`.
 pub(crate) const RECORDING: &str = "fipple_result_recording";
+
+/// What the caller has said in reply to a question.
+pub(crate) const SPEECH: &str = "fipple_result_speech";
 
 /// The cause of a dial that was answered.
 pub(crate) const ANSWERED: &str = "SUCCESS";
@@ -28,7 +32,8 @@ pub(crate) fn recording(id: &str, seconds: u64, digit: &str) -> String {
 /// What a request says about the results in these variables.
 pub(super) fn fields(facts: &Facts) -> Fields {
     let result = |name| Some(facts.variable(name)).filter(|it| !it.is_empty());
-    [result(DIAL).map(of_dial), result(RECORDING).map(of_recording)]
+    let of_speech = |text| Fields::from_iter([("Speech-Result".into(), plain_value(text).into())]);
+    [result(DIAL).map(of_dial), result(RECORDING).map(of_recording), result(SPEECH).map(of_speech)]
         .into_iter()
         .flatten()
         .flatten()

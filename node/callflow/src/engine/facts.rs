@@ -72,6 +72,38 @@ pub enum Wanted {
     /// Whether the dialplan of the call's switch takes this number for an emergency number. Give
     /// the number as the ID if it does.
     SiteEmergency(String),
+    /// Whether the call's node and switch can do this. Give any ID if they can. Otherwise, say in
+    /// the timeline that it is left out.
+    Ability(Ability),
+    /// What a caller has just said. Give the text as the ID, unless there is none.
+    Transcript(SpokenInput),
+    /// Not a question: these [`Warning`](crate::application::Warning)s, as JSON, belong in the
+    /// call's timeline.
+    Warnings(String),
+}
+
+/// What a step needs beyond any node with any scripts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Ability {
+    /// Takes speech in place of digits.
+    SpeechInput,
+    /// Transcribes a recording when the call has ended.
+    Transcription,
+    /// Runs steps for a called party before the bridge.
+    Screening,
+    /// Takes a party out of a conference after a time, or at a digit.
+    ConferenceExit,
+}
+
+/// A recording of what a caller has said in reply to a question.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SpokenInput {
+    /// Its name on the call's switch.
+    pub file: String,
+    /// A language tag; empty for any language.
+    pub language: String,
+    /// Words that the caller is likely to say.
+    pub hints: String,
 }
 
 impl Wanted {

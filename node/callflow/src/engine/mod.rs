@@ -35,7 +35,7 @@ pub use compile::Compiler;
 pub(crate) use cursor::FORWARDINGS_MAX;
 use cursor::HOPS_OF_FORWARDING;
 pub use cursor::{CURSOR_MAX_BYTES, Cursor, InvalidCursor, Route};
-pub use facts::{Facts, Interruption, Wanted};
+pub use facts::{Ability, Facts, Interruption, SpokenInput, Wanted};
 pub use outcome::Outcome;
 pub use plan::planned_after;
 pub use problems::{Problem, check, check_with_kinds, references};
@@ -159,6 +159,11 @@ impl Move {
         Self::Run(application, state.stored())
     }
 
+    /// Run an application, and then hang up.
+    pub(crate) fn run_last(application: Application) -> Self {
+        Self::Run(application, END.to_owned())
+    }
+
     /// Change a document first.
     pub(crate) fn after_writing(self, document: &str, fields: Value) -> Self {
         let write = Write { document: document.to_owned(), fields, is_new: false };
@@ -217,8 +222,8 @@ pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
         "set_variable",
         "set_variables",
     ];
-    let mut modules = program.nodes.iter().map(|node| node.module.as_str());
-    cursor.route.has_variables || modules.any(|module| USERS.contains(&module))
+    let uses = |node: &Node| USERS.contains(&node.module.as_str());
+    cursor.route.has_variables || cursor.route.is_from_application || program.nodes.iter().any(uses)
 }
 
 /// Decides the next step of a call. `cursor` and `outcome` are those of its last step; a new call

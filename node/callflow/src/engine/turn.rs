@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_model::{Callflow, Device, Document, Party, User};
 
-use super::{Account, Compiler, Facts, Fields, Node, Outcome, Program, Route, Stored, Wanted};
+use super::{
+    Ability, Account, Compiler, Facts, Fields, Node, Outcome, Program, Route, Stored, Wanted,
+};
 use crate::policy::Verdict;
 
 /// One decision of one module.
@@ -86,6 +88,10 @@ impl<'a> Turn<'a> {
                 &[]
             }
         }
+    }
+
+    pub(crate) fn is_able(&self, ability: Ability) -> bool {
+        !self.look(Wanted::Ability(ability)).is_empty()
     }
 
     /// A document as it is at this moment.

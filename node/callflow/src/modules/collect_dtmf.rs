@@ -3,8 +3,9 @@
 use fipple_model::{List, Step, view};
 
 use super::answer::answer;
-use super::play::{KEYS, is_key};
+use super::play::{KEYS, apologize, is_key};
 use super::set_variables::{PREFIX, is_name, wrong_name};
+use super::speech_input;
 use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Program, Turn};
 use crate::schema::{
@@ -56,6 +57,10 @@ static COLLECT_DTMF_STEP: StepType = StepType {
         list("terminators", "Digits that end the input", "By default #", &Kind::Word(KEYS)),
         word("terminator", "Digit that ends the input", "One more of `terminators`", KEYS).alias(),
         flag("any_digit", "Collect # too", "Whether no digit ends the input"),
+        speech_input::SPEECH,
+        speech_input::PAUSE,
+        speech_input::LANGUAGE,
+        speech_input::HINTS,
     ],
     branches: &[Branch { key: "_", label: "Then" }, Branch { key: TIMEOUT, label: "No input" }],
     keys: None,
@@ -87,7 +92,7 @@ impl Module for CollectDtmf {
         if turn.is_in(Last::Asked) {
             return Move::Child(branch(turn, turn.data).to_owned());
         }
-        collect(turn.data, "silence")
+        collect(turn, turn.data, "silence")
     }
 
     fn nature(&self, _: &Node) -> Nature {
@@ -96,7 +101,8 @@ impl Module for CollectDtmf {
 }
 
 /// Plays a sound, waits for digits as the settings of a step say, and remembers `asked`.
-pub(super) fn collect(data: &Fields, sound: &str) -> Move {
+pub(super) fn collect(turn: &Turn<'_>, data: &Fields, sound: &str) -> Move {
+    let Ok(for_speech) = speech_input::variables(turn, data) else { return apologize(turn) };
     let one = Settings(data).terminator();
     let keys: String =
         one.into_iter().chain(Settings(data).terminators()).filter(|key| is_key(key)).collect();
@@ -113,12 +119,14 @@ pub(super) fn collect(data: &Fields, sound: &str) -> Move {
         variable: &format!("{PREFIX}{}", name(data)),
     };
     // Without a key, the switch would leave earlier digits in the variable.
-    Move::run(question.application().with(question.variable, ""), Last::Asked)
+    let application = question.application().with(question.variable, "");
+    Move::run(application.with_all(for_speech), Last::Asked)
 }
 
 /// The child that follows a collection with these settings.
 pub(super) fn branch(turn: &Turn<'_>, data: &Fields) -> &'static str {
-    if turn.facts.variables.get(name(data)).is_none_or(String::is_empty) { TIMEOUT } else { "_" }
+    let has_digits = turn.facts.variables.get(name(data)).is_some_and(|digits| !digits.is_empty());
+    if has_digits || speech_input::has_spoken(turn, data) { "_" } else { TIMEOUT }
 }
 
 /// Whether a member of the previous release would mishandle the step.

@@ -11,10 +11,10 @@ use super::pins::{self, TRIES, Verdict};
 use super::pivot::after_hangup;
 use super::{Module, Problem};
 use crate::application::results;
-use crate::engine::{Application, Fields, Move, Node, Stored, Turn, Wanted, states};
+use crate::engine::{Ability, Application, Fields, Move, Node, Stored, Turn, Wanted, states};
 use crate::prompts::prompt;
 use crate::schema::{
-    Category, Preset, StepType, THEN, flag, id_of, ignored, integer, text, text_of,
+    Category, Preset, StepType, THEN, Unit, flag, id_of, ignored, integer, text, text_of,
 };
 use crate::sound::{is_url, question, sound};
 use crate::text::is_plain;
@@ -49,6 +49,9 @@ static CONFERENCE_STEP: StepType = StepType {
         text("wait_media", "Music on hold", "The media, tone or URL for the named room")
             .refers_to("media")
             .advised(crate::schema::advice::media_or_url),
+        integer("time_limit", "Maximum length", "When the caller leaves the named room", 1, 86_400)
+            .unit(Unit::Seconds),
+        flag("end_on_star", "End with *", "Whether the caller can leave the named room with *"),
         ignored("config"),
         ignored("play_entry_tone"),
         ignored("play_exit_tone"),
@@ -69,6 +72,8 @@ view! {
         beeps: bool = "beep" or true;
         capacity: Option<u64> = "max_participants";
         wait_media: &'a str = "wait_media";
+        longest_seconds: Option<u64> = "time_limit";
+        ends_on_star: bool = "end_on_star";
     }
 }
 
@@ -174,9 +179,19 @@ fn by_name(turn: &Turn<'_>, name: &str) -> Move {
     let values =
         ["false", "none", tone, tone, music.as_deref().unwrap_or_default()].map(str::to_owned);
     let application = entry((&room, "default"), &flags, capacity)
+        .with_some("fipple_exit", exit(turn))
         .with_all(VARIABLES.map(str::to_owned).into_iter().zip(values))
         .with_all(after_hangup(turn).map(|callback| callback.variable(&turn.facts.call)));
     Move::run(application, State::Over)
+}
+
+/// When the caller leaves the room, for `fipple_exit.lua`: the seconds or 0, and the digit or -.
+fn exit(turn: &Turn<'_>) -> Option<String> {
+    let settings = Settings(turn.data);
+    let seconds = settings.longest_seconds().unwrap_or_default();
+    let digit = if settings.ends_on_star() { "*" } else { "-" };
+    let is_wanted = seconds > 0 || settings.ends_on_star();
+    (is_wanted && turn.is_able(Ability::ConferenceExit)).then(|| format!("{seconds} {digit}"))
 }
 
 /// Asks for the number of a conference, and leads the caller there.

@@ -9,14 +9,17 @@ use serde_json::json;
 use super::device::RING_MAX_S;
 use super::pivot::after_hangup;
 use super::resources::try_route;
+use super::screening::{self, Screened, screening_branch};
 use super::{Module, Problem};
-use crate::application::{CHOSEN_NUMBER, LIMITED, results};
+use crate::application::{CHOSEN_NUMBER, LIMITED, Parties as CallParties, results};
 use crate::attempts::Attempts;
 use crate::caller::Caller;
 use crate::carriers::meant;
 use crate::dial::{Leg, Target};
 use crate::dialplan::{is_barred_at_site, is_emergency_call, outside_number};
-use crate::engine::{Application, Cursor, Fields, Move, Node, Route, Stored, Turn, Wanted, states};
+use crate::engine::{
+    Ability, Application, Cursor, Fields, Move, Node, Route, Stored, Turn, Wanted, states,
+};
 use crate::phones::{Member, add, devices_called_by, ringing};
 use crate::policy::{Actor, Call, Purpose, Verdict, ask, check_caller_id};
 use crate::privacy::Privacy;
@@ -107,7 +110,9 @@ impl Module for Dial {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        if Settings(turn.data).ends_on_star() && !turn.is_first() {
+        if turn.is_in(screening::State::Screening) {
+            return screen(turn);
+        } else if Settings(turn.data).ends_on_star() && !turn.is_first() {
             turn.leave((END_KEY.to_owned(), String::new()));
         }
         if turn.is_in(State::Placing) && turn.facts.placed().is_some() {
@@ -135,6 +140,22 @@ impl Module for Dial {
         let why = message!("must have at most {0} numbers", NUMBERS_MAX);
         (Settings(&node.data).numbers().count() > NUMBERS_MAX).then_some(("data.to", why))
     }
+
+    fn can_choose(&self, _: &Node, branch: &str) -> bool {
+        branch == "_" || DIAL_STEP.has_branch(branch) || screening::is_branch(branch)
+    }
+}
+
+/// Begins the steps for the number that has answered. Without any, the leg is bridged at once.
+fn screen(turn: &Turn<'_>) -> Move {
+    let answered = Screened::of(turn.facts).map_or("", |leg| leg.to);
+    let mut numbers = Settings(turn.data).numbers();
+    // A phone or a forward can answer under another number.
+    let index = numbers.position(|number| meant(turn, number) == answered).unwrap_or_default();
+    match turn.node.children.get(&screening_branch(index)) {
+        Some(node) => Move::Jump(*node),
+        None => Move::HangUp("NORMAL_CLEARING".to_owned()),
+    }
 }
 
 fn caller_id<'a>(turn: &Turn<'a>) -> Option<&'a str> {
@@ -148,6 +169,12 @@ fn with_terms(turn: &Turn<'_>, mut bridge: Application) -> Application {
         let limit = format!("execute_on_answer_fipple_limit='sched_hangup +{seconds}',");
         // Among the variables for all legs.
         bridge.argument.insert_str("{".len(), &limit);
+    }
+    if turn.node.children.keys().any(|key| screening::is_branch(key))
+        && turn.is_able(Ability::Screening)
+    {
+        let from = caller_id(turn).map_or_else(|| CallParties::of(turn, true).from, number);
+        bridge.argument.insert_str("{".len(), &format!("{},", screening::variable(&from)));
     }
     let star = if settings.ends_on_star() { "*" } else { "" };
     let own = [("hangup_after_bridge", ""), (END_KEY, star), (results::DIAL, "")];

@@ -1,5 +1,6 @@
 //! `hangup`: ends the call.
 
+use super::screening::{DECLINED, Screened};
 use super::{Module, Nature};
 use crate::engine::{Move, Node, Turn};
 use crate::schema::{Category, StepType};
@@ -21,8 +22,9 @@ impl Module for Hangup {
         &HANGUP_STEP
     }
 
-    fn next(&self, _: &Turn<'_>) -> Move {
-        Move::HangUp("NORMAL_CLEARING".to_owned())
+    fn next(&self, turn: &Turn<'_>) -> Move {
+        let cause = if Screened::of(turn.facts).is_some() { DECLINED } else { "NORMAL_CLEARING" };
+        Move::HangUp(cause.to_owned())
     }
 
     fn is_predictable(&self) -> bool {

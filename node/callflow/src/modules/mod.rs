@@ -34,13 +34,17 @@ mod queue;
 mod receive_fax;
 mod record_call;
 mod record_caller;
+mod record_for_twiml;
 mod record_greeting;
 mod resources;
 mod response;
 mod ring_group;
 mod say;
+mod screening;
+mod send_dtmf;
 mod set_variables;
 mod sleep;
+mod speech_input;
 mod stream;
 mod temporal_route;
 mod transfer;
@@ -50,7 +54,7 @@ mod user;
 mod view_tests;
 mod voicemail;
 
-pub use self::compat::is_for_applications;
+pub use self::compat::{is_for_applications, is_for_twilio};
 use crate::engine::{Fields, Move, Node, Turn};
 use crate::schema::StepType;
 use crate::speech::Utterance;
@@ -60,12 +64,17 @@ pub(crate) use collect_dtmf::{DEFAULT_COLLECTION, collections};
 pub use conference::{has_conference_number, room_name};
 pub use dial::{placed_call, placed_cursor};
 pub use menu::menu_choice;
+pub use pivot::message_request;
 pub(crate) use play::stops_at_any_digit;
 pub use queue::{AgentChange, QUEUE, agent_change, queue_name};
 pub(crate) use queue::{announcement_interval, longest_wait, wait_arguments};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
+pub(crate) use record_caller::RECORDING_ID;
 pub(crate) use ring_group::MEMBER_TYPE;
+pub(crate) use screening::Screened;
+pub use screening::{screening_branch, screening_cursor};
+pub use send_dtmf::is_dtmf;
 pub use set_variables::{PREFIX, channel_variables};
 pub use temporal_route::switches_rule;
 pub(crate) use tts::is_partly_spoken;
@@ -167,6 +176,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &response::Response,
     &ring_group::RingGroup,
     &say::Say,
+    &send_dtmf::SendDtmf,
     &caller_id::SetCid,
     &set_variables::SetVariable,
     &set_variables::SetVariables,

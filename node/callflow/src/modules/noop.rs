@@ -1,7 +1,8 @@
 //! `noop`: does nothing, and continues.
 
 use super::{Module, Nature};
-use crate::engine::{Move, Node, Turn};
+use crate::application::WARNINGS;
+use crate::engine::{Move, Node, Turn, Wanted};
 use crate::schema::{Category, StepType, THEN};
 
 static NOOP_STEP: StepType = StepType {
@@ -21,7 +22,10 @@ impl Module for Noop {
         &NOOP_STEP
     }
 
-    fn next(&self, _: &Turn<'_>) -> Move {
+    fn next(&self, turn: &Turn<'_>) -> Move {
+        if let Some(warnings) = turn.data.get(WARNINGS) {
+            turn.look(Wanted::Warnings(warnings.to_string()));
+        }
         Move::next()
     }
 

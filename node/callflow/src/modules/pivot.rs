@@ -1,11 +1,12 @@
 //! `pivot`: asks a web server what the call does next.
 
 use fipple_message::message;
-use fipple_model::{view, words};
+use fipple_model::{Step, view, words};
 use serde_json::json;
 
-use super::{Module, Problem};
-use crate::application::{Callback, Occasion, Server};
+use super::play::apologize;
+use super::{Module, Problem, record_for_twiml};
+use crate::application::{Callback, Occasion, Request, Server};
 use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, states};
 use crate::schema::{
     Branch, Category, Field, Form, Preset, StepType, THEN, Unit, flag, formed, id_of, ignored,
@@ -51,6 +52,7 @@ static PIVOT_STEP: StepType = StepType {
             .assumes(Preset::Word("kazoo")),
         id_of("api_key_id", "API key", "The key that signs the request", "api_key"),
         STATUS_URL,
+        formed("sms_url", "SMS URL", "Gets the number's texts, as from Twilio", 8, 2048, Form::Url),
         flag(
             "after_hangup",
             "Report a hangup",
@@ -75,6 +77,7 @@ view! {
         timeout_ms: u64 = "req_timeout_ms" or TIMEOUT_MS;
         api_key_id: &'a str = "api_key_id";
         status_url: Option<&'a str> = "status_url";
+        sms_url: Option<&'a str> = "sms_url";
         follows_hangup: bool = "after_hangup";
     }
 }
@@ -97,6 +100,8 @@ states! {
     /// What the step has done last.
     enum State {
         Ready = "ask",
+        /// The request has failed, and the call is answered for the apology.
+        Failed = "failed",
     }
 }
 
@@ -110,7 +115,9 @@ impl Module for Pivot {
     /// The request is a decision of its own, so that the switch knows that a node has the call.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let server = server(turn.data);
-        if turn.is_first() {
+        if turn.is_in(State::Failed) {
+            return apologize(turn);
+        } else if turn.is_first() {
             let status = Settings(turn.data).status_url().map(|url| {
                 let request = Server { url, is_post: true, ..server }.request(turn);
                 Callback::new(request, &[Occasion::Completed]).variable(&turn.facts.call)
@@ -125,6 +132,9 @@ impl Module for Pivot {
         match turn.look(Wanted::Pivot(request)).first() {
             Some((_, step)) if step.is_empty() => Move::HangUp("NORMAL_CLEARING".to_owned()),
             Some((_, step)) => Move::FollowApplication(step.clone()),
+            None if server.is_twiml && turn.node.children.is_empty() => {
+                Move::run(Application::new("answer", ""), State::Failed)
+            }
             None => Move::Failed("NORMAL_TEMPORARY_FAILURE".to_owned()),
         }
     }
@@ -164,9 +174,31 @@ pub(super) fn server(data: &Fields) -> Server<'_> {
     }
 }
 
+/// The request, without its fields, for a text message to a callflow with this first step. None
+/// unless a pivot on its usual way has an `sms_url`.
+pub fn message_request(first: Step<'_>) -> Option<Request> {
+    let steps = std::iter::successors(Some(first), |step| step.next());
+    let mut pivots = steps.filter(|step| step.module() == PIVOT_STEP.name);
+    pivots.find_map(|pivot| {
+        let settings = Settings(pivot.data().0);
+        let is_get = settings.method().eq_ignore_ascii_case("get");
+        Some(Request {
+            uri: settings.sms_url().filter(|url| !url.is_empty())?.to_owned(),
+            http_verb: if is_get { "get" } else { "post" }.to_owned(),
+            is_twiml: true,
+            api_key_id: settings.api_key_id().to_owned(),
+            ..Request::default()
+        })
+    })
+}
+
 /// What to send in place of the next step, if the call ends during the one that is decided.
 pub(super) fn after_hangup(turn: &Turn<'_>) -> Option<Callback> {
-    let next = turn.program.nodes.get(*turn.node.children.get(THEN[0].key)? as usize)?;
+    let after = |node: &Node| turn.program.nodes.get(*node.children.get(THEN[0].key)? as usize);
+    let mut next = after(turn.node)?;
+    if record_for_twiml::is_wanted(&next.data) {
+        next = after(next)?;
+    }
     let is_wanted = next.module == PIVOT_STEP.name && Settings(&next.data).follows_hangup();
     is_wanted.then(|| Callback::action(server(&next.data).request(turn), turn.facts.step))
 }

@@ -127,6 +127,12 @@ pub(super) fn fail(turn: &Turn<'_>) -> Move {
     answer.unwrap_or_else(|| play(fipple_model::no_fields(), apology))
 }
 
+/// Ends an answered call that its application cannot continue.
+pub(super) fn apologize(turn: &Turn<'_>) -> Move {
+    let apology = Application::new("playback", playlist(&prompt(turn, "application-failed")));
+    Move::run_last(apology.with("playback_terminators", "none"))
+}
+
 /// Whether a prompt has the default `terminators`.
 pub(crate) fn stops_at_any_digit(step: &Node) -> bool {
     Settings(&step.data).written_terminators().is_none()

@@ -2,11 +2,11 @@
 
 use fipple_model::{RecordingRule, words};
 
-use super::Module;
 use super::answer::answer;
+use super::{Module, record_for_twiml};
 use crate::engine::{Application, Move, Turn, states};
 use crate::prompts::prompt;
-use crate::recording::script;
+use crate::recording::{RULE, script};
 use crate::schema::{Category, Preset, StepType, THEN, Unit, flag, ignored, integer, word};
 use crate::sound::{folder, playlist};
 use crate::text::is_plain;
@@ -77,12 +77,20 @@ impl Module for RecordCall {
         let Some(folder) = path.map(|path| format!("{path}/recordings")) else {
             return Move::next();
         };
+        if record_for_twiml::is_wanted(turn.data) {
+            let stops = Action::of(turn.node.action()) == Some(Action::Stop);
+            return if stops {
+                record_for_twiml::stop(turn)
+            } else {
+                record_for_twiml::start(turn, folder)
+            };
+        }
         let rule = RecordingRule(turn.data);
         match turn.state().unwrap_or(State::Done) {
             State::Arrived if Action::of(turn.node.action()) == Some(Action::Stop) => {
                 let stop = Application::new("stop_record_session", "all");
                 // So that the call can be recorded again.
-                let stop = stop.with("fipple_recorded", "");
+                let stop = stop.with("fipple_recorded", "").with(RULE, "");
                 Move::run(stop.with("execute_on_pre_bridge_fipple_follow", ""), State::Done)
             }
             State::Arrived if rule.is_announced() => {

@@ -11,7 +11,7 @@ use super::play::{KEYS, is_key};
 use super::record_call::RECORDING;
 use super::voicemail::{folder_of, make_folder, record_until};
 use crate::application::{Callback, Occasion, Server, results};
-use crate::engine::{Move, Turn, states};
+use crate::engine::{Ability, Move, Turn, states};
 use crate::schema::{
     Branch, Category, Form, Kind, Preset, StepType, Unit, flag, formed, id_of, ignored, integer,
     list,
@@ -19,7 +19,7 @@ use crate::schema::{
 use crate::time::GREGORIAN_1970_S;
 
 /// What the IDs of recordings begin with.
-pub(super) const RECORDING_ID: &str = "recording-";
+pub(crate) const RECORDING_ID: &str = "recording-";
 
 /// The longest recording, in seconds. A longer one would be stored in parts.
 const LONGEST_S: u64 = 1_800;
@@ -50,6 +50,15 @@ static RECORD_CALLER_STEP: StepType = StepType {
             2048,
             Form::Url,
         ),
+        flag("transcribe", "Transcribe", "Whether to transcribe it when the call has ended"),
+        formed(
+            "transcription_url",
+            "Transcript URL",
+            "Gets a POST with the text",
+            8,
+            2048,
+            Form::Url,
+        ),
         id_of("api_key_id", "API key", "The key that signs the request", "api_key"),
         ignored("format"),
         ignored("method"),
@@ -69,6 +78,8 @@ view! {
         terminators: Option<List<'a, &'a str>> = "terminators";
         beeps: bool = "beep" or true;
         status_url: Option<&'a str> = "status_url";
+        transcribes: bool = "transcribe";
+        transcription_url: Option<&'a str> = "transcription_url";
         api_key_id: &'a str = "api_key_id";
     }
 }
@@ -124,11 +135,17 @@ impl Take {
         format!("{RECORDING}{}", self.time_ms)
     }
 
-    fn status_callback(turn: &Turn<'_>) -> Option<Callback> {
-        let (settings, server) = (Settings(turn.data), server(turn.data));
-        let (url, api_key_id) = (settings.status_url()?, settings.api_key_id());
-        let request = Server { url, api_key_id, is_post: true, ..server }.request(turn);
-        Some(Callback::new(request, &[Occasion::Recording]))
+    /// What is due when the call has ended. A transcript without a URL is only stored.
+    fn callbacks(turn: &Turn<'_>) -> Vec<Callback> {
+        let settings = Settings(turn.data);
+        let callback = |url, occasion| {
+            let api_key_id = settings.api_key_id();
+            let server = Server { url, api_key_id, is_post: true, ..server(turn.data) };
+            Callback::new(server.request(turn), &[occasion])
+        };
+        let status = settings.status_url().map(|url| callback(url, Occasion::Recording));
+        let url = settings.transcription_url().or(settings.transcribes().then_some(""));
+        status.into_iter().chain(url.map(|url| callback(url, Occasion::Transcription))).collect()
     }
 
     fn record(self, turn: &Turn<'_>) -> Move {
@@ -136,7 +153,11 @@ impl Take {
         let keys = settings.terminators().map(|keys| keys.filter(|key| is_key(key)).collect());
         let keys = keys.map(|keys: String| if keys.is_empty() { "none".to_owned() } else { keys });
         let longest = settings.longest_seconds().clamp(1, LONGEST_S);
-        let callbacks = after_hangup(turn).into_iter().chain(Self::status_callback(turn));
+        if settings.transcribes() || settings.transcription_url().is_some() {
+            // Only for the timeline: the callback reports a failure itself.
+            turn.is_able(Ability::Transcription);
+        }
+        let callbacks = after_hangup(turn).into_iter().chain(Self::callbacks(turn));
         let application = record_until(&self.file, longest, settings.silence_seconds())
             .with(&self.variable(), &*self.file)
             .with("playback_terminator_used", "")
@@ -152,7 +173,7 @@ impl Take {
         let (facts, seconds) = (turn.facts, turn.outcome.seconds);
         let result =
             results::recording(&self.id, seconds, facts.variable("playback_terminator_used"));
-        if let Some(callback) = Self::status_callback(turn) {
+        for callback in Self::callbacks(turn) {
             let (name, value) = callback.after_recording(&self.id, &result).variable(&facts.call);
             turn.leave((name, if seconds > 0 { value } else { String::new() }));
         }

@@ -2,10 +2,12 @@
 
 use fipple_message::message;
 use fipple_model::view;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::answer::answer;
+use super::play::apologize;
 use super::{Module, Nature, Problem};
+use crate::application::{Parties, Warning};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn, Wanted, states};
 use crate::music::account_music;
 use crate::schema::{
@@ -18,6 +20,9 @@ use crate::text::is_plain;
 
 /// The child for a program that cannot be reached.
 const FAILED: &str = "failed";
+
+/// The script's cause if it has reached no node.
+const NO_NODE: &str = "NO_ROUTE_DESTINATION";
 
 /// The most children that a program can hand over to, and the longest name of one. The ticket lists
 /// them.
@@ -103,7 +108,8 @@ fn is_branch(name: &str) -> bool {
 }
 
 fn wish(turn: &Turn<'_>, listens: bool) -> Option<Fields> {
-    stream_wish(turn.data, listens, (turn.facts.caller_as_received(), &turn.route.number)).ok()
+    let Parties { from, to, .. } = Parties::of(turn, false);
+    stream_wish(turn.data, listens, (&from, to)).ok()
 }
 
 /// None if the call's switch or the node cannot carry streams.
@@ -127,6 +133,12 @@ impl Module for Stream {
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         if turn.is_in(State::Talked) {
+            if turn.outcome.disposition == NO_NODE {
+                let why = message!(
+                    "no node carries audio streams for this switch: set `streams` in fipple.toml"
+                );
+                turn.look(Wanted::Warnings(json!([Warning::new(String::new(), why)]).to_string()));
+            }
             return match turn.outcome.digits.as_str() {
                 _ if !turn.outcome.was_answered() => failed(turn),
                 "" => Move::next(),
@@ -166,6 +178,7 @@ impl Module for Stream {
 fn failed(turn: &Turn<'_>) -> Move {
     match turn.node.child(FAILED) {
         Some(_) => Move::Child(FAILED.to_owned()),
+        None if turn.route.is_from_application => apologize(turn),
         None => Move::HangUp("NORMAL_TEMPORARY_FAILURE".to_owned()),
     }
 }

@@ -91,7 +91,7 @@ impl Module for Tts {
                 let part = playback(turn.data, playlist(&files));
                 Move::run(marked(part, offset), State::Partly(offset + rest))
             }
-            (None, Some(collection)) => collect(&collection.data, &question(files)),
+            (None, Some(collection)) => collect(turn, &collection.data, &question(files)),
             (None, None) if offset > 0 => {
                 Move::run(marked(playback(turn.data, playlist(&files)), offset), Last::Played)
             }

@@ -21,6 +21,7 @@ mod access_list;
 #[cfg(unix)]
 pub mod activity;
 mod capacity;
+pub mod datagrams;
 pub(crate) mod disk;
 #[cfg(unix)]
 mod interfaces;

@@ -8,7 +8,7 @@ use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
 use axum::http::{Method, StatusCode};
 use axum::middleware::{from_fn, from_fn_with_state};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use fipple_model::Role;
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
@@ -25,7 +25,7 @@ use fipple_services::runtime::http::{
 use fipple_services::runtime::state::ApiState;
 
 #[cfg(feature = "server")]
-use crate::calls::websocket;
+use crate::{applications::twilio, calls::websocket};
 
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
@@ -103,6 +103,12 @@ async fn without_route(
     if let Some(file) = crate::console::files::serve(request.method(), path, request.headers()) {
         return Ok(file);
     }
+    #[cfg(feature = "server")]
+    if twilio::has_path(path) {
+        let message = format!("fipple does not have {path}. See docs/developer/twilio.md.");
+        let failure = Failure::new(StatusCode::NOT_FOUND, "unknown_path", message);
+        return Ok(twilio::errors::response(failure));
+    }
     let mut failure = unknown_path(path);
     if path == "/" && !cfg!(feature = "server") {
         let names = state.full_members().join(", ");
@@ -123,11 +129,15 @@ fn unknown_path(path: &str) -> Failure {
     Failure { is_crossbar, ..failure }
 }
 
-async fn wrong_method(request: Request) -> Failure {
+async fn wrong_method(request: Request) -> Response {
     let (method, path) = (request.method(), request.uri().path());
     let message = format!("{path} does not support {method}.");
-    Failure::new(StatusCode::METHOD_NOT_ALLOWED, "wrong_method", message)
-        .rest_hint("GET /v2 lists all routes.")
+    let failure = Failure::new(StatusCode::METHOD_NOT_ALLOWED, "wrong_method", message);
+    #[cfg(feature = "server")]
+    if twilio::has_path(path) {
+        return twilio::errors::response(failure);
+    }
+    failure.rest_hint("GET /v2 lists all routes.").into_response()
 }
 
 struct AccountRoute {

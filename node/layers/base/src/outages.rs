@@ -43,6 +43,8 @@ pub enum Kind {
     Pdu,
     /// `fipple records follow` or `fipple rabbitmq`.
     Sink,
+    /// A feature that an application has asked for in vain. Once is enough.
+    LeftOut,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -102,7 +104,7 @@ impl Outages {
         let mut all = self.0.locked();
         all.retain(|_, outage| outage.latest.elapsed() < FORGOTTEN);
         let lasting = all.iter().filter(|(service, outage)| {
-            service.kind == Kind::Pdu
+            matches!(service.kind, Kind::Pdu | Kind::LeftOut)
                 || outage.failures >= FAILURES_MIN && outage.since.elapsed() >= LASTING
         });
         lasting.map(|(service, outage)| (service.clone(), outage.problem.clone())).collect()

@@ -10,6 +10,7 @@ use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_base::message::Message;
+use fipple_callflow::engine::SpokenInput;
 use fipple_callflow::{Pace, Utterance};
 use fipple_control::switch::scripts::Link;
 use fipple_model::{Audio, Engine, Spoken};
@@ -67,13 +68,26 @@ pub trait Renderer: Send + Sync {
     /// Begins to render texts that a call is about to need.
     fn prepare(&self, account: &str, utterances: Vec<Utterance>);
 
-    /// Puts the audio at a URL on a switch, and returns the files to play.
+    /// Puts the audio at a URL on a switch, and returns the files to play. `step` names the call
+    /// and its step, which gets the same audio however often it is decided.
     async fn download(
         &self,
         account: &str,
         url: &str,
+        step: &str,
         switch: Destination<'_>,
     ) -> Result<Vec<String>, Message>;
+
+    /// Whether an account has a transcription service.
+    async fn has_transcription(&self, account: &str) -> Result<bool, Error>;
+
+    /// What a waiting caller has said in this WAV file.
+    async fn transcribe(
+        &self,
+        account: &str,
+        audio: &[u8],
+        input: &SpokenInput,
+    ) -> Result<String, Message>;
 }
 
 /// A node's access to speech. Clones share their renderer.

@@ -140,6 +140,11 @@ impl Pbx {
         let (documents, router) = (self.store.documents.clone(), self.router.clone());
         let lamps = KeyLamps::new(documents, directory.clone(), router, catalog.barriers.clone());
         calls.add_service(Arc::new(lamps));
+        #[cfg(feature = "server")]
+        calls.add_service(Arc::new(crate::routing::screening::Screening::new(
+            self.router.clone(),
+            catalog.clone(),
+        )));
         let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
         calls.add_service(Arc::new(Monitor::new(node, host.clone(), ties)));
     }

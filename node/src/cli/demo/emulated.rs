@@ -9,7 +9,7 @@ use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::ledger::CallRecord;
 use fipple_emulator::{
     Binding, Config, Connecting, Connector, Counts, InboundCall, Stream, SwitchHandle, Time,
-    serve_with,
+    serve_with, stream_leg,
 };
 use fipple_pbx::captions::CAPTIONS;
 use tokio::task::JoinSet;
@@ -60,6 +60,10 @@ impl EmulatedSwitch {
         }
         .with_trunks(PSTN_PARTY.map(|(ms, act)| Step::new(Duration::from_millis(ms), act)).into());
         config.globals.push(("tts_engine".into(), CAPTIONS.into()));
+        config.habits.push(stream_leg::habit());
+        // The demo has no conversation that a listener could hear.
+        let refuses = vec![Step::new(Duration::ZERO, Act::Rejects(503, None))];
+        config.habits.extend(["inbound", "outbound"].map(|track| (track.into(), refuses.clone())));
         let listen = || Error::io(format!("open a port for the emulated {name}"));
         let listener =
             host.network.listen_tcp((Ipv4Addr::LOCALHOST, 0).into()).await.map_err(listen())?;

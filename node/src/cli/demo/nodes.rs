@@ -233,7 +233,7 @@ impl Nodes {
         let mut command = self.command(&data);
         command
             .args(["node", "--name", &name, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0"])
-            .args(["--api-url", &self.api_url])
+            .args(["--api-url", &self.api_url, "--streams", "127.0.0.1:0"])
             .args(join);
         command.args(self.switches.iter().flat_map(|switch| ["--switch", switch]));
         command.stdout(Stdio::null()).stderr(Stdio::from(log_file));

@@ -133,7 +133,9 @@ impl Office {
         account.add_trunk(&id).await?;
         let loopback = json!({ "addresses": ["127.0.0.1:0", "[::1]:0"] });
         client.post(&format!("{}/allowed_addresses", account.path), loopback).await?;
-        let key = parse(account.put("api_keys", json!({ "name": "Sandbox" })).await?)?;
+        let key = parse(
+            account.put("api_keys", json!({ "name": "Sandbox", "twilio_length": true })).await?,
+        )?;
         account.add_staff().await?;
         let alerted: Vec<_> = account.team(Team::Other).collect();
         client.patch(&account.path, json!({ "emergency_alerts": { "users": alerted } })).await?;

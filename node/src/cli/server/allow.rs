@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use clap::Args;
 use fipple_rest::account::AllowedAddresses;
 use fipple_rest::read;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::Error;
 use crate::cli::client::Client;
@@ -32,23 +32,33 @@ pub(crate) struct Allow {
     undo: bool,
 }
 
+/// Adds addresses to those of the account at this path, or removes them. Returns the new list.
+pub(super) async fn change(
+    client: &Client,
+    account: &str,
+    addresses: &[SocketAddr],
+    undo: bool,
+) -> Result<Value, Error> {
+    let path = format!("{account}/allowed_addresses");
+    let allowed = client.get(&path).await?;
+    if addresses.is_empty() {
+        return Ok(allowed);
+    }
+    let AllowedAddresses { addresses: mut all } = read(&allowed)?;
+    for address in addresses.iter().map(SocketAddr::to_string) {
+        if undo {
+            all.retain(|one| *one != address);
+        } else if !all.contains(&address) {
+            all.push(address);
+        }
+    }
+    client.post(&path, json!({ "addresses": all })).await
+}
+
 pub(crate) async fn run(client: &Client, wanted: Allow, json: bool) -> Result<(), Error> {
     let Allow { account, addresses, undo } = wanted;
     let account = find_account(client, &account).await?;
-    let path = format!("{}/allowed_addresses", account.path());
-    let mut allowed = client.get(&path).await?;
-    if !addresses.is_empty() {
-        let AllowedAddresses { addresses: mut all } = read(&allowed)?;
-        let named = addresses.iter().map(SocketAddr::to_string);
-        for address in named {
-            if undo {
-                all.retain(|one| *one != address);
-            } else if !all.contains(&address) {
-                all.push(address);
-            }
-        }
-        allowed = client.post(&path, json!({ "addresses": all })).await?;
-    }
+    let allowed = change(client, &account.path(), &addresses, undo).await?;
     if json {
         return print_json(&allowed);
     }

@@ -1,6 +1,7 @@
 //! The commands that a router lacks. `groups` gives them their places in `--help`.
 
 pub(super) mod allow;
+pub(super) mod app;
 pub(super) mod console;
 pub(super) mod credit;
 pub(super) mod emergency;
@@ -45,6 +46,9 @@ pub(super) enum Command {
         /// The account's name or ID
         account: String,
     },
+    /// Point a number at an application that is written for Twilio
+    #[command(subcommand, after_help = app::HELP)]
+    App(app::Command),
     /// Run a relay beside a program that talks to callers, which hides the death of nodes from it
     #[command(after_help = agent::HELP)]
     Agent(agent::Agent),
@@ -91,6 +95,7 @@ pub(super) async fn run(data_dir: &Path, command: Command, json: bool) -> Result
         Command::People { account } => people::people(&client()?, &account, json).await,
         Command::Console => console::link(&client()?, json).await,
         Command::Operators { command } => console::operators(&client()?, command, json).await,
+        Command::App(command) => app::run(&client()?, command, json).await,
         Command::Agent(wanted) => agent::run(wanted).await,
         Command::Rabbitmq(wanted) => rabbitmq::run(&client()?, data_dir, wanted).await,
         Command::Rates(wanted) => rates::run(&client()?, wanted, json).await,

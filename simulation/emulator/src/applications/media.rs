@@ -160,16 +160,21 @@ impl Switch {
         let (limit, silence) = record_limits(argument);
         let origin = ("switch_ivr_play_say.c", "switch_ivr_record_file_event", "770");
         self.tell_record(uuid, "RECORD_START", origin, &[("Record-File-Path", path)]);
-        let until = self.now + limit.min(silence);
+        let until = self.now + limit.min(self.speech_length(uuid) + silence);
         Started::Runs(Doing::Record { path: path.to_owned(), since: self.now }, Some(until))
     }
 
     pub(super) fn end_record(&mut self, uuid: &Uuid, path: &str, recorded_ms: u64) {
         let samples = recorded_ms * SAMPLES_PER_MS;
-        let file =
-            if self.party_at(uuid).is_some() { tone(samples) } else { recording(path).into() };
+        let file = match self.party_at(uuid) {
+            Some(party) if self.takes_speech(uuid) => self.take_words(party).into_bytes(),
+            Some(_) => {
+                self.tell_party(uuid, || Note::Recorded(Duration::from_millis(recorded_ms)));
+                tone(samples)
+            }
+            None => recording(path).into(),
+        };
         self.disk.write(path, file);
-        self.tell_party(uuid, || Note::Recorded(Duration::from_millis(recorded_ms)));
         let size = file_size_bytes(samples).to_string();
         for (name, value) in [
             ("silence_hits_exhausted", "false"),

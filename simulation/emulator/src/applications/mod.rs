@@ -47,8 +47,10 @@ pub(crate) enum Started {
 pub(crate) const KNOWN: &[&str] = &[
     "answer",
     "att_xfer",
+    "bind_digit_action",
     "block_dtmf",
     "bridge",
+    "clear_digit_action",
     "conference",
     "echo",
     "endless_playback",
@@ -82,6 +84,7 @@ pub(crate) const KNOWN: &[&str] = &[
     "sched_cancel",
     "sched_hangup",
     "sched_transfer",
+    "send_dtmf",
     "set",
     "set_profile_var",
     "sleep",
@@ -171,7 +174,11 @@ impl Switch {
         connection: Option<ConnectionId>,
     ) {
         self.counts.executions += 1;
-        self.tell_party(uuid, || Note::Runs(action.application.clone(), action.argument.clone()));
+        if !self.takes_speech(uuid) {
+            self.tell_party(uuid, || {
+                Note::Runs(action.application.clone(), action.argument.clone())
+            });
+        }
         self.note_step_run(uuid, &action.application, application_uuid);
         self.ledger.started(
             uuid,

@@ -10,11 +10,12 @@ use fipple_callflow::channel_variables;
 use fipple_callflow::engine::Fields;
 use fipple_callflow::number::normalized;
 use fipple_cluster::APPLICATIONS_FORMAT;
-use fipple_model::{Account, Document};
+use fipple_model::{Account, Document, Step};
 use fipple_pbx::accounts::types::API_KEY;
 use fipple_pbx::accounts::{Caller, Problems, Rejection};
 use fipple_pbx::routing::{Staged, Trial};
 use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, PhoneDials};
+use fipple_services::delivery::applications::older_member;
 use fipple_services::runtime::calls::placing::{NewCall, call_id, place};
 use fipple_services::runtime::calls::state::{CallState, get};
 use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, limits_of};
@@ -55,6 +56,8 @@ pub(super) struct Wish {
     /// Empty for the account's number.
     pub(super) from: String,
     pub(super) ring_seconds: u64,
+    /// How long it may last once it is answered.
+    pub(super) longest_seconds: Option<u64>,
     pub(super) steps: Fields,
     pub(super) variables: Fields,
     /// Its fields are still to be filled in.
@@ -103,14 +106,14 @@ impl Tenant {
         })
     }
 
-    /// Fails while a member would mishandle the call's steps. One that is down runs none.
-    pub(super) fn check_members(&self) -> Result<(), Failure> {
-        let members = self.state.cluster.members().borrow().clone();
-        let mut live = members.all.values().filter(|member| members.is_alive(member.id));
-        let behind = live.find(|member| (1..APPLICATIONS_FORMAT).contains(&member.document_format));
-        let Some(node) = behind else { return Ok(()) };
-        let why = message!("start or upgrade node {0} first: it cannot run such calls", node.name);
-        Err(Failure::coded(StatusCode::CONFLICT, "older_member", why))
+    /// Fails while a member would mishandle a call with these steps.
+    pub(super) fn check_members(&self, steps: &Fields) -> Result<(), Failure> {
+        self.check_format(steps, APPLICATIONS_FORMAT)
+    }
+
+    pub(super) fn check_format(&self, steps: &Fields, least: u32) -> Result<(), Failure> {
+        let refusal = |why| Failure::coded(StatusCode::CONFLICT, "older_member", why);
+        older_member(&self.state.cluster, Step(steps), least).map(refusal).map_or(Ok(()), Err)
     }
 
     /// Refuses a URL that no request could reach, before somebody answers and hears nothing.
@@ -134,7 +137,7 @@ impl Tenant {
     /// Places a call. Also returns whether an earlier request has done that.
     pub(super) async fn place(&self, wish: Wish) -> Result<(CallState, bool), Failure> {
         let Self { state, account, .. } = self;
-        self.check_members()?;
+        self.check_members(&wish.steps)?;
         let country = state.accounts.country(account).await?;
         let from = if wish.from.is_empty() { &self.main_number } else { &wish.from };
         let (to, from) = (normalized(&wish.to, &country), normalized(from, &country));
@@ -176,6 +179,9 @@ impl Tenant {
             let (fields, api_key_id) = (fields.as_object().cloned(), self.api_key_id.clone());
             let request = Request { fields: fields.unwrap_or_default(), api_key_id, ..request };
             Callback::new(request, &occasions).variable(&id)
+        }));
+        variables.extend(wish.longest_seconds.map(|seconds| {
+            ("execute_on_answer_fipple_placed".to_owned(), format!("sched_hangup:+{seconds}"))
         }));
         variables.extend(limits_of(&self.caller));
         variables.push((Staged::VARIABLE.to_owned(), steps.place()));

@@ -150,6 +150,7 @@ async fn create(request: AccountRequest) -> Result<Response, Failure> {
         to: body.to.unwrap_or_default(),
         from: body.from.unwrap_or_default(),
         ring_seconds: body.timeout.unwrap_or(RING_S),
+        longest_seconds: None,
         steps: steps(&tenant, body.flow, body.url).await?,
         variables: body.custom_application_vars.unwrap_or_default(),
         status,
@@ -172,8 +173,8 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
 async fn redirect(request: AccountRequest) -> Result<Response, Failure> {
     let CallSteps { flow, url, api_key_id } = request.data()?;
     let tenant = tenant(&request, api_key_id.as_deref()).await?;
-    tenant.check_members()?;
     let (steps, key) = (steps(&tenant, flow, url).await?, key_in(&request.headers)?);
+    tenant.check_members(&steps)?;
     let call = call(&request).await?;
     to_the_end(async move {
         steering::redirect(&tenant.state, (&tenant.caller, &tenant.account), &call, steps, key)

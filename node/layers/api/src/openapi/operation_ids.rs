@@ -8,7 +8,7 @@ use fipple_pbx::accounts::types::type_of_collection;
 use fipple_services::runtime::http::route::{Route, parameter_in};
 
 /// Where the rule gives a name twice, or a poor one.
-const EXCEPTIONS: [(&str, &str, &str); 19] = [
+const EXCEPTIONS: [(&str, &str, &str); 23] = [
     ("GET", "/v2", "list_routes"),
     ("PUT", "/v2/accounts/{account_id}", "create_sub_account"),
     ("PUT", "/v2/api_auth", "log_in_with_api_key"),
@@ -25,6 +25,14 @@ const EXCEPTIONS: [(&str, &str, &str); 19] = [
         "GET",
         "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}/Recordings.json",
         "list_twilio_call_recordings",
+    ),
+    ("POST", "/2010-04-01/Accounts/{account_sid}/Messages.json", "create_twilio_message"),
+    ("GET", "/2010-04-01/Accounts/{account_sid}/Messages.json", "list_twilio_messages"),
+    ("GET", "/2010-04-01/Accounts/{account_sid}/Messages/{message_sid}", "get_twilio_message"),
+    (
+        "GET",
+        "/2010-04-01/Accounts/{account_sid}/Transcriptions/{transcription_sid}",
+        "get_twilio_transcription",
     ),
     ("GET", "/2010-04-01/Accounts/{account_sid}/Recordings.json", "list_twilio_recordings"),
     (

@@ -14,12 +14,14 @@ use fipple_protocol::call::{DecidedStep, Origin, Place};
 use fipple_protocol::esl::names;
 use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
 use fipple_protocol::{Inert, NodeId, inert};
+use futures_util::future::try_join;
 use serde_json::{Map, Value};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 use crate::attached::claims::Deciders;
 use crate::switch::Fallback;
 use crate::switch::scripts::{Feature, Features, Link};
+use crate::switch::service::SwitchApi;
 use crate::switch::stored::CALLFLOWS_REALM;
 use crate::switch::variables::EPOCH_VARIABLE;
 
@@ -79,8 +81,32 @@ pub struct AccountCall<'a> {
 
 /// Storage on the switch that carries a call. It outlives every node.
 pub struct SwitchStore<'a> {
-    pub(super) owned: &'a OwnedCalls,
+    pub(super) way: Way<'a>,
     pub(super) call: &'a str,
+}
+
+/// How a node reaches a call's switch.
+pub(super) enum Way<'a> {
+    /// It owns the call.
+    Owner(&'a OwnedCalls),
+    /// It is attached there, and the leg has no owner.
+    Attached(&'a SwitchApi),
+}
+
+impl<'a> AccountCall<'a> {
+    /// An answered leg that has no owner, and asks the attached node for the step after `place`.
+    pub fn of_leg(api: &'a SwitchApi, switch: &str, uuid: &'a str, place: Place) -> Self {
+        let channel = ChannelInfo {
+            uuid: uuid.to_owned(),
+            switch: switch.to_owned(),
+            direction: "outbound".to_owned(),
+            state: "active".to_owned(),
+            done: place.step,
+            ..ChannelInfo::default()
+        };
+        let switch = SwitchStore { way: Way::Attached(api), call: uuid };
+        Self { channel, origin: Origin::default(), place: Some(place), switch }
+    }
 }
 
 impl SwitchStore<'_> {
@@ -106,8 +132,8 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn put_for_call(&self, name: &str, text: &str) -> Result<(), Refusal> {
-        self.api(inert!("hash insert/{}/{}/{}", Self::CALLS, name, self.call)).await?;
-        self.put(name, text).await
+        let tie = self.api(inert!("hash insert/{}/{}/{}", Self::CALLS, name, self.call));
+        try_join(tie, self.put(name, text)).await.map(drop)
     }
 
     /// Stores when a callflow was last started, in seconds since 1970.
@@ -130,8 +156,9 @@ impl SwitchStore<'_> {
     /// Identifies the switch's process, for caches: the next one may be on another machine. None
     /// until the attached node has announced it.
     pub fn run(&self) -> Option<u64> {
-        let (switch, attached) = self.owned.way_to(self.call)?;
-        let members = self.owned.peers().members().borrow().clone();
+        let Way::Owner(owned) = self.way else { return None };
+        let (switch, attached) = owned.way_to(self.call)?;
+        let members = owned.peers().members().borrow().clone();
         let mut facts = members.all.get(&attached)?.switches.iter();
         facts.find(|fact| fact.name == switch && fact.link == SwitchLink::Attached)?.run
     }
@@ -174,7 +201,8 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn fallback(&self) -> Result<String, Refusal> {
-        let node = self.owned.peers().local();
+        let Way::Owner(owned) = self.way else { return Ok(fallback_of("")) };
+        let node = owned.peers().local();
         let task = self.api(inert!("hash select/fipplewatchdog/{}", node)).await?;
         Ok(fallback_of(&task))
     }
@@ -236,11 +264,15 @@ fn variables_in(dump: &Map<String, Value>, prefix: &str) -> BTreeMap<String, Str
 #[async_trait]
 impl Link for SwitchStore<'_> {
     async fn api(&self, command: Inert) -> Result<String, Refusal> {
+        let owned = match self.way {
+            Way::Owner(owned) => owned,
+            Way::Attached(api) => return api.run(command).await,
+        };
         let gone = || Refusal::UnknownChannel { channel: self.call.to_owned() };
-        let (switch, attached) = self.owned.way_to(self.call).ok_or_else(gone)?;
+        let (switch, attached) = owned.way_to(self.call).ok_or_else(gone)?;
         let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
         let request = Request::SwitchApi { switch, command: command.into() };
-        match self.owned.peers().request(attached, request, deadline).await {
+        match owned.peers().request(attached, request, deadline).await {
             Response::Text(text) => Ok(text),
             Response::Refused(refusal) => Err(refusal),
             other => Err(Refusal::SwitchRefused { reply: format!("{other:?}") }),

@@ -453,7 +453,7 @@ impl OwnedCalls {
         let (Some((channel, Some(origin))), Some(callflows)) = (known, &self.callflows) else {
             return Ok(Vec::new());
         };
-        let switch = SwitchStore { owned: self, call };
+        let switch = SwitchStore { way: super::callflow::Way::Owner(self), call };
         let account_call = AccountCall { channel, origin: *origin, place, switch };
         callflows.plan(&account_call).await
     }

@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 75] = [
+pub const SCRIPTS: [(&str, Packed); 78] = [
     ("fipple_inert.lua", packed!("fipple_inert.lua")),
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
@@ -33,6 +33,9 @@ pub const SCRIPTS: [(&str, Packed); 75] = [
     ("fipple_link.lua", packed!("fipple_link.lua")),
     ("fipple_party.lua", packed!("fipple_party.lua")),
     ("fipple_tones.lua", packed!("fipple_tones.lua")),
+    ("fipple_speech.lua", packed!("fipple_speech.lua")),
+    ("fipple_screening.lua", packed!("fipple_screening.lua")),
+    ("fipple_exit.lua", packed!("fipple_exit.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
     ("fipple_breakout.lua", packed!("fipple_breakout.lua")),

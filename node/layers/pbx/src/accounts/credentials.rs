@@ -209,7 +209,13 @@ impl Accounts {
                 after.insert(PLAIN_REALM.into(), domain.into());
             }
             API_KEY if before.is_none() => {
-                let secret = self.new_id()? + &self.new_id()?;
+                if after.get(API_KEY).is_some_and(|given| given != HIDDEN) {
+                    return Err(needed(API_KEY, "leave it out: fipple generates the key"));
+                }
+                let mut secret = self.new_id()?;
+                if !Principal(after).has_twilios_length() {
+                    secret += &self.new_id()?;
+                }
                 self.set_key(after, &secret).await?;
             }
             API_KEY => bar_older_nodes(after),

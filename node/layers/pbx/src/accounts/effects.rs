@@ -4,7 +4,7 @@
 use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
-use fipple_callflow::is_for_applications;
+use fipple_callflow::{is_for_applications, is_for_twilio};
 use fipple_cluster::{
     APPLICATIONS_FORMAT, CALLER_ID_FORMAT, PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT,
     SPEECH_FORMAT,
@@ -102,6 +102,11 @@ impl Accounts {
         };
         if let Some(path) = for_applications {
             self.check_format(APPLICATIONS_FORMAT, &path)?;
+        }
+        if place.kind.name == CALLFLOW
+            && let Some(path) = unsupported_step([before, after], is_for_twilio)
+        {
+            self.check_format(fipple_cluster::TWILIO_FORMAT, &path)?;
         }
         let for_speech = match place.kind.name {
             CALLFLOW => unsupported_step([before, after], needs_speech),

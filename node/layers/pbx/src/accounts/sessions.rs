@@ -37,8 +37,8 @@ pub const ENDED_SESSIONS_KEPT: usize = 1_000;
 /// log out the whole account.
 pub(super) const USER_ENDED_KEPT: usize = 200;
 
-/// The length of the API keys that fipple and Kazoo create: 256 random bits in hex.
-const UNGUESSABLE_KEY_BYTES: usize = 64;
+/// The length of the shortest API keys that fipple creates: 128 random bits in hex.
+const UNGUESSABLE_KEY_BYTES: usize = 32;
 
 /// The document with the sessions that have ended early.
 pub(super) const SESSIONS: &str = "sessions";

@@ -82,8 +82,20 @@ impl History<'_> {
     /// # Errors
     /// As for [`History::call`].
     pub async fn calls(self, query: &Query) -> Result<Page<Call>, Error> {
-        let wanted = query.search.limit.max(1);
-        let limit = wanted.saturating_mul(LEGS_PER_CALL).min(PAGE_MAX);
+        self.select(query, query.search.limit.max(1) as usize, &|_| true).await
+    }
+
+    /// The same, but at most `wanted` calls, which pass another test too.
+    ///
+    /// # Errors
+    /// As for [`History::call`].
+    pub async fn select(
+        self,
+        query: &Query,
+        wanted: usize,
+        also: &(dyn Fn(&Call) -> bool + Sync),
+    ) -> Result<Page<Call>, Error> {
+        let limit = query.search.limit.max(1).saturating_mul(LEGS_PER_CALL).min(PAGE_MAX);
         let search = Search { calls_only: false, limit, ..self.search_of(query).await? };
         let mut page = self.0.page(search.clone()).await?;
         let found: BTreeSet<Key> = page.records.iter().map(Record::key).collect();
@@ -92,11 +104,12 @@ impl History<'_> {
         let mut listed = BTreeMap::new();
         for call in self.complete(search.account.as_deref(), &mut page).await? {
             let last = call.legs.iter().map(Record::key).filter(|key| found.contains(key)).max();
-            if call.has_caller() && query.accepts(&call) && !call.legs.iter().any(was_listed) {
+            let is_wanted = call.has_caller() && query.accepts(&call) && also(&call);
+            if is_wanted && !call.legs.iter().any(was_listed) {
                 listed.extend(last.map(|last| (last, call)));
             }
         }
-        while listed.len() > wanted as usize {
+        while listed.len() > wanted {
             listed.pop_first();
             page.next = listed.keys().next().cloned();
         }

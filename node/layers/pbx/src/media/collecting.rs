@@ -274,6 +274,16 @@ async fn add_to_copy(
     copies.replace(&copy).await
 }
 
+/// Reads a file that is beside the switch's copies, and named like one.
+pub(crate) async fn read_copy(api: &dyn Link, name: &str) -> Result<Vec<u8>, String> {
+    match read_file(api, name, 0..usize::MAX).await {
+        Ok((file, _)) => Ok(file),
+        Err(CollectError::Later(why)) => Err(why),
+        Err(CollectError::Never(why)) => Err(why.to_owned()),
+        Err(CollectError::TooLong) => Err("the file is too long".to_owned()),
+    }
+}
+
 /// Reads what a file on the switch has of a range. Also returns the file's length.
 pub(super) async fn read_file(
     api: &dyn Link,

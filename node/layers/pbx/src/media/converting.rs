@@ -25,12 +25,15 @@ const LONGEST_S: usize = SOUND_MAX_BYTES / 2 / RATE as usize;
 ///
 /// # Errors
 /// What is wrong with it.
-pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, Message> {
+pub(super) fn convert(mut file: Vec<u8>) -> Result<Vec<u8>, Message> {
     let unsupported = match foreign_format(&file) {
         Some(name) => message!("it is {0}. Save it as WAV (PCM) or MP3", Message::from(name)),
         None => "it is not a WAV, MP3, Ogg Vorbis or M4A file. Save it as one of these".into(),
     };
     let has_open_length = matches!(file.get(4..8), Some([_, _, 0xff, 0xff | 0x7f] | [0, 0, 0, 0]));
+    if has_open_length {
+        wav::close_lengths(&mut file);
+    }
     let stream = MediaSourceStream::new(Box::new(Cursor::new(file)), Default::default());
     let (format, metadata) = (FormatOptions::default(), MetadataOptions::default());
     let mut reader = symphonia::default::get_probe()

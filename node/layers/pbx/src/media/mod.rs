@@ -59,6 +59,7 @@ use serde_json::{Map, Value};
 use tokio::sync::{Notify, oneshot};
 use tokio::task::AbortHandle;
 
+pub(crate) use self::collecting::read_copy;
 use self::disk::SoundDisk;
 pub(crate) use self::measuring::Length;
 pub use self::others::examples;

@@ -27,6 +27,14 @@ pub fn finished_header(head: &[u8], bytes: u64) -> Option<Vec<u8>> {
     (layout.file_bytes != bytes as usize).then(|| [b"RIFF", &whole, layout.header, &data].concat())
 }
 
+/// Enters the lengths that a program has left open, because it wrote into a pipe.
+#[cfg(feature = "server")]
+pub(super) fn close_lengths(file: &mut [u8]) {
+    if let Some(header) = finished_header(file, file.len() as u64) {
+        file[..header.len()].copy_from_slice(&header);
+    }
+}
+
 /// Where a file has its samples, according to its header.
 pub(super) struct Layout<'a> {
     pub(super) file_bytes: usize,
@@ -92,6 +100,19 @@ pub fn padded(file: Vec<u8>, silence_ms: u32) -> Vec<u8> {
 pub(super) fn pcm(rate: u32, samples: impl Iterator<Item = i16>) -> Vec<u8> {
     let sound: Vec<u8> = samples.flat_map(i16::to_le_bytes).collect();
     write(PCM, 2, rate, &sound)
+}
+
+/// A file with this audio from a call: mu-law with 8,000 samples a second.
+pub fn of_telephone_sound(sound: &[u8]) -> Vec<u8> {
+    pcm(8_000, sound.iter().map(|byte| linear(*byte)))
+}
+
+/// The sample for a byte of mu-law.
+pub fn linear(byte: u8) -> i16 {
+    const BIAS: i16 = 132;
+    let byte = !byte;
+    let magnitude = (((i16::from(byte & 0x0f) << 3) + BIAS) << ((byte >> 4) & 7)) - BIAS;
+    if byte & 0x80 == 0 { magnitude } else { -magnitude }
 }
 
 /// A recording of silence.

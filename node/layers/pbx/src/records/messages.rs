@@ -6,6 +6,7 @@
 
 use fipple_base::Error;
 use fipple_base::hex::from_hex;
+use fipple_callflow::application::recording_id;
 use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, Privacy, RECORDING};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Folder, SwitchCdr};
@@ -151,13 +152,11 @@ fn call(
             fields["dialled_number"] = second.number.as_str().into();
         }
     }
-    // `record_caller` has told the application the ID, and named the file after it.
-    let file = path.rsplit('/').next().and_then(|file| file.strip_suffix(".wav"));
-    let id = file.filter(|name| name.starts_with("recording-")).map(str::to_owned);
-    if id.is_some() {
+    let id = recording_id(&record.uuid, step, path);
+    // Only `record_caller` names a file after its ID. The hangup has ended that recording.
+    if path.contains(&id) {
         fields["duration"] = (last_ms / 1_000).into();
     }
-    let id = id.unwrap_or_else(|| format!("recording-{}-{step}", record.uuid));
     let edit = Edit::Create(fields.as_object()?.clone());
     Some(Write::new(database_of(account), id, edit))
 }

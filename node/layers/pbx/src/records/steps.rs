@@ -127,6 +127,8 @@ pub(crate) enum Step {
     PivotFailed { url: String, reason: String, codes: Codes, took_ms: Option<u32> },
     /// The steps that it sent have a fault.
     Warning { path: String, text: String, codes: Codes },
+    /// An application has asked for a feature in vain.
+    LeftOut { text: String, codes: Codes },
     /// The preferred engine did not render a text, or one of fipple's prompts.
     SpeechFailed { reason: String, codes: Codes, is_prompt: bool, has_fallback: bool },
     /// The audio of a `play` step could not be fetched. The URL has neither a login nor a query.

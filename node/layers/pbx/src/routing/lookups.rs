@@ -208,6 +208,9 @@ impl Router {
             | Wanted::SiteEmergency(_)
             | Wanted::Speech(_)
             | Wanted::Download(_)
+            | Wanted::Ability(_)
+            | Wanted::Transcript(_)
+            | Wanted::Warnings(_)
             | Wanted::Pivot(_) => {
                 let Some(call) = call else { return Ok(Vec::new()) };
                 return self.look_at_call(account, wanted, call).await;

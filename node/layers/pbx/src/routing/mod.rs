@@ -3,9 +3,11 @@
 //! `arrival` receives a carrier's call, and `did` and `origin` find its account. `selection` and
 //! `programs` find the callflow, `lookups` what a step has to know, and `voices` the language.
 //! `pivot` asks web servers, on a router through a `relay`, and `speaking` finds the audio for
-//! texts. `placing` prepares the steps that applications send. The decision itself is made by
+//! texts. `placing` prepares the steps that applications send, and `abilities` has what else they
+//! need. The decision itself is made by
 //! [`fipple_callflow::engine`], also for a `dry_run`.
 
+mod abilities;
 mod arrival;
 mod blacklists;
 mod consultation;
@@ -23,7 +25,10 @@ mod placing;
 #[cfg(feature = "planted")]
 mod planted;
 mod programs;
+mod recent;
 mod relay;
+#[cfg(feature = "server")]
+pub(crate) mod screening;
 mod selection;
 mod skipped;
 mod speaking;
@@ -40,6 +45,7 @@ pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
 use fipple_base::boxed;
+use fipple_base::message::Message;
 use fipple_callflow::application::LIMITED;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::{
@@ -50,12 +56,13 @@ use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, is_url, menu_choice, texts_after, user_of};
 use fipple_cluster::net::{Host, Locked};
 use fipple_control::calls::{AccountCall, Callflows};
+use fipple_control::switch::scripts::Link;
 use fipple_crdt::Error::{Storage, WritesRefused};
 use fipple_model::{Device, EndpointKind, Party};
-use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::inert::{Inert, plain_name, plain_value};
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{NodeId, inert};
 use fipple_store::documents::{Documents, PerAccount, database_of};
 pub use placing::{Staged, note_attempt, was_attempted};
 use programs::Programs;
@@ -110,6 +117,8 @@ pub struct Router {
     folders: Mutex<BTreeMap<String, (u64, String)>>,
     voices: Voices,
     pivots: pivot::Pivots,
+    /// By the name of the recording.
+    transcripts: recent::Recent<Result<String, Message>>,
     started: Instant,
 }
 
@@ -144,6 +153,7 @@ impl Router {
             folders,
             voices,
             pivots: pivot::Pivots::default(),
+            transcripts: recent::Recent::default(),
             started: Instant::now(),
         }
     }
@@ -212,21 +222,42 @@ impl Router {
     }
 
     /// The steps that a web server has sent for a call, and the first of them. `None` if they are
-    /// too large, however often the server is asked.
+    /// too large, however often the server is asked. `request` is the ID of its request, if any.
     async fn follow(
         &self,
         call: &AccountCall<'_>,
         before: &Program,
         (first, route): (Fields, Route),
+        request: Option<String>,
     ) -> Result<Option<Position>, Error> {
         let program = self.compile_step(before, first).await?;
         let Ok((name, text)) = programs::encode_for(&program, &call.channel.uuid) else {
             return Ok(None);
         };
-        call.switch.put_for_call(&name, &text).await?;
+        let note = async {
+            let Some(request) = request else { return Ok(()) };
+            let uuid = &call.channel.uuid;
+            let note = inert!("uuid_setvar {} {} {} {}", uuid, pivot::ANSWERED, request, name);
+            call.switch.api(note).await.map(drop)
+        };
+        tokio::try_join!(call.switch.put_for_call(&name, &text), note)?;
         let program = Arc::new(program);
         self.programs.keep(&name, program.clone());
         Ok(Some((program, Cursor::start(&name, route))))
+    }
+
+    /// The steps that an earlier owner has got for this request, with their name.
+    async fn answered(
+        &self,
+        call: &AccountCall<'_>,
+        facts: &Facts,
+    ) -> Result<Option<(Arc<Program>, String)>, Error> {
+        let noted = facts.variable(pivot::ANSWERED).split_once(' ');
+        let Some((_, name)) = noted.filter(|(id, _)| *id == pivot::id_in(facts)) else {
+            return Ok(None);
+        };
+        let program = self.programs.load(name, &call.switch).await?;
+        Ok(program.map(|program| (program, name.to_owned())))
     }
 
     async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
@@ -260,6 +291,9 @@ impl Router {
             if is_inherited { Note::default() } else { result_of(&program, &cursor, &outcome) };
         let mut facts = self.facts(call, &program, &cursor).await?;
         let mut is_pivots = false;
+        // The request whose steps follow, and those steps if an earlier owner has got them.
+        let mut request_id = None;
+        let mut answered: Option<(Arc<Program>, String)> = None;
         for _ in 0..LOOKS_MAX {
             let Some((decision, verdicts)) = decide(&program, &cursor, &outcome, &facts) else {
                 break;
@@ -329,7 +363,13 @@ impl Router {
                     outcome = Outcome::default();
                 }
                 Then::Follow(first, route) => {
-                    (program, cursor) = match self.follow(call, &program, (first, route)).await? {
+                    let position = match answered.take() {
+                        Some((program, name)) => Some((program, Cursor::start(&name, route))),
+                        None => {
+                            self.follow(call, &program, (first, route), request_id.take()).await?
+                        }
+                    };
+                    (program, cursor) = match position {
                         Some(position) => position,
                         None => break,
                     };
@@ -341,13 +381,27 @@ impl Router {
                         if let Wanted::Pivot(request) = &one {
                             let request: Request =
                                 serde_json::from_str(request).unwrap_or_default();
-                            let asked = self.pivot(&program.account.id, &request, &facts);
-                            let (first, remarks) = Box::pin(asked).await;
+                            answered = Box::pin(self.answered(call, &facts)).await?;
+                            let (first, remarks) = match answered {
+                                // Any step makes the engine follow.
+                                Some(_) => (Some(stand_in()), Vec::new()),
+                                None => {
+                                    Box::pin(self.pivot(&program.account.id, &request, &facts))
+                                        .await
+                                }
+                            };
+                            request_id = first.as_ref().map(|_| pivot::id_in(&facts));
                             result.remarks.extend(remarks);
                             variables
                                 .extend(request.consumed.into_iter().map(|it| (it, "".into())));
                             let found = first.map(|first| (String::new(), first));
                             facts.live.insert(one, Vec::from_iter(found));
+                            continue;
+                        }
+                        let asked = self.for_application(&program.account.id, &one, call);
+                        if let Some((found, remarks)) = Box::pin(asked).await? {
+                            result.remarks.extend(remarks);
+                            facts.live.insert(one, found);
                             continue;
                         }
                         let audio = self.audio(&program.account, &one, call, since).await?;
@@ -640,6 +694,10 @@ fn passed_user<'a>(program: &'a Program, last: &Cursor, next: &Cursor) -> Option
     let parent = steps.find(|(_, step)| step.children.values().any(|child| *child == next.node));
     let passed = parent.filter(|(index, step)| step.module == USER && !has_run(*index));
     passed.map(|(_, step)| step)
+}
+
+fn stand_in() -> Fields {
+    Fields::from_iter([("module".to_owned(), "noop".into())])
 }
 
 fn hang_up(cursor: &Cursor, cause: &str) -> Vec<DecidedStep> {

@@ -1,38 +1,26 @@
 //! Asks the web servers of accounts what calls do next.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::sync::OnceLock;
 
 use async_trait::async_trait;
 use fipple_base::address::without_credentials;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages};
-use fipple_callflow::application::{ARRIVED, Request, request_id};
+use fipple_callflow::application::{ARRIVED, Request, Warning, request_id};
 use fipple_callflow::engine::{Facts, Fields};
-use fipple_cluster::net::Locked;
 use fipple_rest::events::PivotFailedEvent;
 use serde_json::json;
-use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::Router;
+use super::recent::Recent;
 use super::relay::Relay;
 use crate::records::steps::Step as Remark;
 
-/// How many warnings about an answer the timeline gets. They travel in a channel variable.
-const WARNINGS_MAX: usize = 3;
-
-/// How long an answer is kept after its request began: longer than any server may take.
-const KEPT_FOR: Duration = Duration::from_secs(15);
-
-/// As many answers as 500 calls a second need.
-const KEPT_MAX: usize = 8_192;
-
-/// How long they may be together, in bytes as received. Most have a few hundred, but each may have
-/// 64 KB, and takes several times that in memory.
-const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
+/// The channel variable with the ID of the call's last request, and the name of the steps that its
+/// server has sent. A node that takes the call over before they have begun does not ask again.
+pub(super) const ANSWERED: &str = "fipple_answered";
 
 /// Reaches the web servers of accounts.
 #[async_trait]
@@ -49,59 +37,28 @@ pub struct Reply {
     pub bytes: usize,
     /// The first step; empty if the call ends.
     pub step: Fields,
-    /// Where the steps have a mistake, and which.
+    /// Where the steps have a mistake, and which. A feature that is left out has no place.
     pub warnings: Vec<(String, Message)>,
 }
 
 /// The first step of a server's answer, unless the request has failed, and what the timeline says.
 type Answer = (Option<Fields>, Vec<Remark>);
-type FirstStep = Arc<OnceCell<Answer>>;
 
-/// The requests of the last seconds. The owner of a call decides again if a step takes long, and
-/// the server must not hear the same question twice.
 #[derive(Default)]
 pub(super) struct Pivots {
     /// None until the node has joined its cluster, and on a router.
     client: OnceLock<Box<dyn PivotClient>>,
     relay: Relay,
-    recent: Mutex<Recent>,
+    recent: Recent<Answer>,
     outages: Outages,
 }
 
-#[derive(Default)]
-struct Recent {
-    /// By the ID of the request, with the length of each.
-    answers: BTreeMap<String, (FirstStep, usize)>,
-    bytes: usize,
-    /// The IDs, oldest first.
-    order: VecDeque<(Instant, String)>,
+/// The ID of the request in a decision with these facts.
+pub(super) fn id_in(facts: &Facts) -> String {
+    request_id(&facts.call, facts.step.saturating_sub(1), facts.variable(ARRIVED))
 }
 
 impl Pivots {
-    fn answer(&self, id: &str) -> FirstStep {
-        let mut recent = self.recent.locked();
-        let Recent { answers, bytes, order } = &mut *recent;
-        while let Some((since, old)) = order.front()
-            && (since.elapsed() >= KEPT_FOR || answers.len() >= KEPT_MAX || *bytes > KEPT_MAX_BYTES)
-        {
-            *bytes -= answers.remove(old).map_or(0, |(_, length)| length);
-            order.pop_front();
-        }
-        let new = || {
-            order.push_back((Instant::now(), id.to_owned()));
-            Default::default()
-        };
-        answers.entry(id.to_owned()).or_insert_with(new).0.clone()
-    }
-
-    fn note_length(&self, id: &str, length: usize) {
-        let Recent { answers, bytes, .. } = &mut *self.recent.locked();
-        if let Some((_, known)) = answers.get_mut(id) {
-            *known += length;
-            *bytes += length;
-        }
-    }
-
     /// Sends a request from this node.
     pub(super) async fn ask(
         &self,
@@ -136,7 +93,7 @@ impl Router {
 
     /// The first step with which a server answers. Programs of the account hear why there is none.
     pub(super) async fn pivot(&self, account: &str, request: &Request, facts: &Facts) -> Answer {
-        let id = request_id(&facts.call, facts.step.saturating_sub(1), facts.variable(ARRIVED));
+        let id = id_in(facts);
         let ask = async || {
             let began = Instant::now();
             let reply = match cfg!(feature = "server") {
@@ -147,10 +104,9 @@ impl Router {
             let took_ms = u32::try_from(took_ms).unwrap_or(u32::MAX);
             match reply {
                 Ok(Reply { status, bytes, step, warnings }) => {
-                    self.pivots.note_length(&id, bytes);
-                    let warnings = warnings.into_iter().take(WARNINGS_MAX).map(|(path, why)| {
-                        Remark::Warning { path, text: why.value, codes: why.codes }
-                    });
+                    self.pivots.recent.note_length(&id, bytes);
+                    let warnings = warnings.into_iter().map(|(path, why)| Warning::new(path, why));
+                    let warnings = self.warn(account, warnings.collect());
                     let asked = Remark::Pivot { url, status, took_ms };
                     (Some(step), [asked].into_iter().chain(warnings).collect())
                 }
@@ -163,22 +119,6 @@ impl Router {
                 }
             }
         };
-        self.pivots.answer(&id).get_or_init(ask).await.clone()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn long_answers_push_out_the_oldest() {
-        let pivots = Pivots::default();
-        for id in ["first", "second", "third"] {
-            pivots.answer(id).set(Answer::default()).unwrap();
-            pivots.note_length(id, KEPT_MAX_BYTES / 2);
-        }
-        assert!(pivots.answer("second").initialized());
-        assert!(!pivots.answer("first").initialized());
+        self.pivots.recent.answer(&id).get_or_init(ask).await.clone()
     }
 }

@@ -125,8 +125,11 @@ impl Router {
     }
 
     async fn download(&self, account: &Account, url: &str, call: &AccountCall<'_>) -> Found {
+        let channel = &call.channel;
+        // Steps count from 1 again after a transfer, in a new epoch.
+        let step = format!("{} {} {}", channel.uuid, channel.epoch, channel.done);
         let files = match self.speech.renderer() {
-            Some(renderer) => renderer.download(&account.id, url, destination(call)).await,
+            Some(renderer) => renderer.download(&account.id, url, &step, destination(call)).await,
             None => Err(message!("this node cannot download audio")),
         };
         match files {
@@ -155,7 +158,7 @@ impl Router {
     }
 }
 
-async fn wants_captions(call: &AccountCall<'_>) -> bool {
+pub(super) async fn wants_captions(call: &AccountCall<'_>) -> bool {
     call.switch.global("tts_engine").await.is_ok_and(|engine| Caption::is_wanted_by(&engine))
 }
 

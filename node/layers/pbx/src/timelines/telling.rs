@@ -245,6 +245,10 @@ fn of_step((at_ms, step): (u64, Step), caller: &Message, names: &Names) -> Optio
             let text = message!("The pivot's response has a mistake at {0}: {1}", path, text);
             ("warning", text, json!({ "path": path }))
         }
+        Step::LeftOut { text, codes } => {
+            let text = Message { value: text, codes };
+            ("warning", message!("A feature is left out: {0}", text), json!({ "path": "" }))
+        }
         Step::Takeover { node: id, former } => {
             let text = message!("Node {0} takes the call over from {1}", node(&id), node(&former));
             ("takeover", text, json!({ "node": id, "node_name": node(&id), "former_node": former }))

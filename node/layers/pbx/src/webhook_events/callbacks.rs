@@ -21,9 +21,18 @@ const DIALING_MAX: usize = 4_096;
 const DIALING_MAX_MS: u64 = 120_000;
 
 impl Announcement {
-    pub(crate) fn of_callback((id, request): (String, Request)) -> Self {
+    /// The requests about a call, or between two numbers that text, arrive in their order.
+    pub fn of_callback((id, request): (String, Request)) -> Self {
         let report = Report(&request.fields);
-        let (account, group) = (report.account().to_owned(), report.call().to_owned());
+        let account = report.account().to_owned();
+        let group = match report.event().and_then(Occasion::of) {
+            // The call's other requests do not wait for the service.
+            Some(Occasion::Transcription) => format!("{} transcripts", report.call()),
+            Some(Occasion::Message | Occasion::MessageStatus) => {
+                format!("{} {}", report.from(), report.to())
+            }
+            _ => report.call().to_owned(),
+        };
         let mut event = json!(request);
         event["hook_event"] = CALLBACKS.into();
         Self { account, id, group, switch: String::new(), event }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fipple_base::Error;
 
-use super::applications::{ApiAddress, Applications};
+use super::applications::{ApiAddress, Applications, BaseUrl};
 use super::mail::Mailer;
 use super::{Couriers, Deliveries};
 use crate::https::Https;
@@ -12,6 +12,8 @@ use crate::runtime::feature::{Feature, Startup};
 use crate::runtime::http::route::Route;
 use crate::runtime::outbox::Outbox;
 use crate::runtime::web_client::WebClient;
+use crate::sms::Sms;
+use crate::speech::Synthesizer;
 
 pub(crate) struct DeliveryFeature {
     pub(crate) api: ApiAddress,
@@ -27,8 +29,14 @@ impl Feature for DeliveryFeature {
         let pbx = node.pbx;
         let outbox = Outbox::new(node);
         let https: Https = node.service()?;
-        let applications =
-            || Applications::new(WebClient::new(outbox.clone()), self.api.clone(), https.clone());
+        let base_url = BaseUrl::new(self.api, https, outbox.cluster.clone());
+        let (sms, speech): (Sms, Synthesizer) = (node.service()?, node.service()?);
+        let applications = || Applications {
+            web: WebClient::new(outbox.clone()),
+            base_url: base_url.clone(),
+            sms: sms.clone(),
+            speech: speech.for_background(),
+        };
         pbx.router.ask_through(Box::new(applications()));
         let couriers = Couriers {
             applications: Arc::new(applications()),
@@ -39,6 +47,7 @@ impl Feature for DeliveryFeature {
             Deliveries::run_unless_relieved(outbox, couriers)
         });
         node.check(pbx.router.outages().clone());
+        node.provide(base_url);
         node.provide(outbox);
         Ok(())
     }

@@ -2,7 +2,8 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use unicode_normalization::UnicodeNormalization;
+
+use crate::runtime::ascii;
 
 /// As much as SpanDSP prints.
 const NAME_MAX: usize = 50;
@@ -11,8 +12,7 @@ const NAME_MAX: usize = 50;
 /// NUL, and shows the number.
 pub(super) fn sender(number: &str, name: &str, timezone: &str, now_ms: u64) -> String {
     // SpanDSP's font has only ASCII.
-    let name = name.replace('ß', "ss");
-    let name: String = name.nfkd().filter(|it| (' '..='~').contains(it)).take(NAME_MAX).collect();
+    let name = String::from_iter(ascii::plain(name).chars().take(NAME_MAX));
     let now = Timestamp::from_millisecond(now_ms.cast_signed()).unwrap_or_default();
     let offset_s = TimeZone::get(timezone).unwrap_or(TimeZone::UTC).to_offset(now).seconds();
     // As in POSIX, where the east is negative. The switch may not know the zone's name.

@@ -42,7 +42,7 @@ pub struct LocalSwitch {
     pub name: String,
     /// The address that it shares with another machine.
     pub(crate) pair: Option<Ipv4Addr>,
-    pub(super) folder: Folder,
+    pub(crate) folder: Folder,
     /// Whether full members supply its prompts.
     pub(super) needs_prompts: bool,
     /// Why some of those are missing.

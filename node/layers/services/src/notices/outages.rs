@@ -33,6 +33,12 @@ fn notice((Service { kind, account, name }, problem): (Service, Message)) -> Not
             "Its calls go on without its answer.",
             "Repair the server, or correct its URL in the callflow.",
         ),
+        Kind::LeftOut => Notice::new(
+            key("left_out"),
+            message!("An application lacks a feature: {0}", problem),
+            "Its calls continue without it, if they can.",
+            "Provide what is missing, or change the application. This clears after an hour.",
+        ),
         Kind::Speech => Notice::new(
             key("speech"),
             match name.as_str() {

@@ -1,7 +1,7 @@
 //! Tells each attached switch which nodes carry sound. The switch remembers them when all nodes
 //! that control its calls are dead.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -16,6 +16,9 @@ use super::feature::{self, Inboxes, Startup};
 
 /// Where `fipple_stream.lua` looks.
 const PLACE: &str = "fipple_audio/nodes";
+
+/// Where a node carries the streams of its managed switch, unless `streams` says otherwise.
+pub const BESIDE_SWITCH: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 7402);
 
 /// How often the list is written again. Reloading mod_hash makes the switch forget it.
 const REPEAT: Duration = Duration::from_secs(60);
@@ -35,7 +38,10 @@ pub fn media_nodes_for(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] 
     for member in members.all.values().filter(|member| member.state == MemberState::Alive) {
         // An edge names its switches itself.
         if member.role == Role::Full || own(member) && !has_full_member {
-            lists[usize::from(zone != Some(&member.zone))].extend(member.stream_address);
+            // A switch finds the default only if a node runs on its own machine.
+            let is_far = zone != Some(&member.zone) || member.stream_address == Some(BESIDE_SWITCH);
+            let list = &mut lists[usize::from(is_far)];
+            list.extend(member.stream_address.filter(|address| !list.contains(address)));
         }
     }
     lists

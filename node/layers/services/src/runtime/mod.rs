@@ -4,6 +4,8 @@
 //! It imports no feature.
 
 pub mod accounts;
+#[cfg(feature = "server")]
+pub(crate) mod ascii;
 pub mod audio;
 pub mod broadcast;
 pub mod calls;

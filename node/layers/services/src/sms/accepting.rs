@@ -10,7 +10,7 @@ use fipple_store::journal::{Kind, Search, Term};
 
 use super::message::{Direction, SENT_OUT, State};
 use super::opt_outs::OPTED_OUT;
-use super::{Message, Sms, alphabet};
+use super::{Listener, Message, Sms, alphabet};
 
 /// The most parts of an SMS: 1,530 plain characters. Handsets fail with many more.
 const PARTS_MAX: usize = 10;
@@ -36,6 +36,9 @@ pub struct Draft {
     /// The device that has written it, and its switch. Both are empty for a program.
     pub device: String,
     pub switch: String,
+    pub listener: Option<Listener>,
+    /// For an application's reply: the cookies that its next request in this conversation gets.
+    pub cookies: Option<Fields>,
 }
 
 /// Why a message was not accepted.
@@ -50,6 +53,13 @@ pub enum Refused {
     Credit(#[from] crate::billing::credit::Refused),
     #[error(transparent)]
     Node(#[from] Error),
+}
+
+impl Refused {
+    /// Whether the recipient has replied STOP.
+    pub fn is_opted_out(&self) -> bool {
+        matches!(self, Self::Invalid(_, why) if why == OPTED_OUT)
+    }
 }
 
 fn invalid(field: &'static str, problem: &str) -> Refused {
@@ -99,6 +109,9 @@ impl Sms {
         let counted = if self.recipients(account, &message.to).await?.is_some() {
             message.from = match sender.party().extension() {
                 Some(extension) => extension.to_owned(),
+                None if self.application_at(account, &draft.from).await?.is_some() => {
+                    draft.from.clone()
+                }
                 None => self.own_number(draft, &sender, account).await?,
             };
             None
@@ -113,13 +126,13 @@ impl Sms {
         Ok(message)
     }
 
-    /// Stores a message that a phone has written as failed, which tells the phone.
+    /// Stores a message as failed, which tells the phone or the application that has written it.
     pub(super) async fn refuse(&self, draft: &Draft, why: &Refused) -> Result<Message, Error> {
         let device = self.fields(&draft.account, &draft.device).await?;
         let user = self.fields(&draft.account, fipple_callflow::user_of(&device)).await?;
         let sender = Party::of(&device, Some(&user), fipple_model::no_fields());
         let mut message = self.message_of(draft);
-        message.from = sender.extension().unwrap_or_default().to_owned();
+        message.from = sender.extension().unwrap_or(&draft.from).to_owned();
         message.body = message.body.chars().take(BODY_MAX_BYTES).collect();
         message.direction = Direction::Outbound;
         message.end(State::Failed, why.to_string());
@@ -141,6 +154,8 @@ impl Sms {
             to: draft.to.clone(),
             body: draft.body.clone(),
             device: draft.device.clone(),
+            listener: draft.listener.clone(),
+            cookies: draft.cookies.clone(),
             ..Message::default()
         }
     }

@@ -38,7 +38,7 @@ fn draft_of(line: &str, switch: &str) -> Option<Draft> {
     let (to, body) = (text(to)?.chars().take(64).collect(), text(body)?);
     [id, account, device].into_iter().all(is_id).then(|| {
         let [id, account, device, switch] = [id, account, device, switch].map(str::to_owned);
-        Draft { id, account, from: String::new(), to, body, device, switch }
+        Draft { id, account, to, body, device, switch, ..Draft::default() }
     })
 }
 
@@ -116,8 +116,8 @@ impl Sms {
         }
     }
 
-    /// Stores a message, unless a node has done so and died before it could delete the file.
-    async fn take(&self, draft: &Draft) -> Result<Message, Refused> {
+    /// Stores a message, unless a node has done so and died before it could note that.
+    pub(crate) async fn take(&self, draft: &Draft) -> Result<Message, Refused> {
         self.outbox.documents.check_kept(&database_of(&draft.account))?;
         // One silent member must not stop all messages, so one that is unknown counts as new.
         if let PeerResult::Found(stored) = self.get(&draft.account, &draft.id).await? {

@@ -408,15 +408,15 @@ impl DeliveryQueue<'_> {
         };
         let sent = phones.iter().map(|phone| sms.send_to(phone, message, realm));
         let statuses = futures_util::future::join_all(sent).await;
+        let is_for_programs = message.to.starts_with('+')
+            || sms.application_at(account, &message.to).await?.is_some();
         let refuses = |status: &u16| matches!(status, 400..=407 | 413 | 415 | 488 | 501 | 603);
         let (state, reason) = match statuses.first() {
             _ if statuses.iter().any(|status| (200..300).contains(status)) => {
                 (State::Delivered, String::new())
             }
             // Webhooks and the console have it.
-            _ if devices.is_empty() && message.to.starts_with('+') => {
-                (State::Delivered, String::new())
-            }
+            _ if devices.is_empty() && is_for_programs => (State::Delivered, String::new()),
             _ if devices.is_empty() => (State::Failed, "nobody there has a phone".to_owned()),
             Some(status) if statuses.len() == devices.len() && statuses.iter().all(refuses) => {
                 (State::Failed, format!("the phone takes no messages (SIP {status})"))

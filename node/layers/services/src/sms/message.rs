@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use fipple_base::Error;
 use fipple_base::peer_requests::PeerResult;
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::Fields;
 use fipple_pbx::webhook_events::{Announcement, INBOUND_SMS, SMS_STATE};
 use fipple_rates::Money;
 use fipple_rest::hooks::SmsHook;
@@ -13,7 +14,7 @@ use fipple_store::journal::{Entry, Kind, Term};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::Sms;
+use super::{Listener, Sms};
 
 /// The word by which the SMS are found that count against an account's daily limit.
 pub(super) const SENT_OUT: &str = "o";
@@ -64,6 +65,11 @@ pub struct Message {
     /// How often a part went out and no answer came.
     pub(super) unanswered: u8,
     pub(super) pieces: Option<Pieces>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) listener: Option<Listener>,
+    /// See [`Draft::cookies`](super::Draft::cookies).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) cookies: Option<Fields>,
 }
 
 impl Message {
@@ -125,7 +131,8 @@ impl Message {
         json!(self.for_clients())
     }
 
-    fn for_clients(&self) -> fipple_rest::sms::Sms<'_> {
+    /// The same, before it is JSON.
+    pub fn for_clients(&self) -> fipple_rest::sms::Sms<'_> {
         fipple_rest::sms::Sms {
             id: &self.id,
             account_id: &self.account,
@@ -196,7 +203,8 @@ impl Sms {
     pub(super) async fn store(&self, message: &Message, is_news: bool) -> Result<(), Error> {
         let report = message.report(self.outbox.log.now_ms()).filter(|_| is_news);
         if is_news {
-            self.announcer.announce(message.news().into_iter().collect()).await?;
+            let callback = Box::pin(self.callback_for(message)).await?;
+            self.announcer.announce(message.news().into_iter().chain(callback).collect()).await?;
             self.refund(message).await?;
         }
         let entries: Vec<_> = report.iter().chain([message]).map(Message::entry).collect();

@@ -4,10 +4,11 @@
 //! (`pricing`) and stores it in the log (`message`). One node of the cluster delivers them all
 //! (`delivery_queue`): to `phones`, or over a `link` to a carrier's SMSC (`carriers`, `outbound`).
 //! It also takes what the SMSC delivers (`inbound`). `alphabet` has the encodings, and `pdu` and
-//! `delivered` SMPP.
+//! `delivered` SMPP. `applications` tells programs that are written for Twilio.
 
 mod accepting;
 mod alphabet;
+mod applications;
 mod carriers;
 mod collecting;
 mod delivered;
@@ -29,6 +30,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 pub use accepting::{Draft, Refused};
+pub use applications::Listener;
 pub(crate) use delivery_queue::Inbox;
 pub(crate) use feature::SmsFeature;
 use fipple_base::Error;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_callflow::user_of;
+use fipple_callflow::{message_request, user_of};
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Callflow, Device, Fields, Group, is_enabled};
 use fipple_pbx::directory::registered_name;
@@ -25,7 +25,7 @@ pub(super) struct Registered {
 
 impl Sms {
     /// The devices that get an account's messages to a number or a SIP username. None if that is
-    /// nothing in the account. A phone number of the account need not lead to any device.
+    /// nothing in the account. A phone number or an application need not lead to any device.
     pub(super) async fn recipients(
         &self,
         account: &str,
@@ -46,7 +46,9 @@ impl Sms {
             wanted.extend(device.map(|entry| entry.document.clone()));
         }
         if wanted.is_empty() {
-            return Ok((self.owner_of(number).await?.as_deref() == Some(account)).then(Vec::new));
+            let is_own = message_request(step).is_some()
+                || self.owner_of(number).await?.as_deref() == Some(account);
+            return Ok(is_own.then(Vec::new));
         }
         let mut devices = self.all(account, "device").await?;
         devices.retain(|(id, device)| {

@@ -13,6 +13,8 @@ use tokio::sync::{OnceCell, watch};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep};
 
+use super::freshness::Terms;
+
 /// How long audio is kept, unless its server says less.
 pub(super) const KEPT_FOR: Duration = Duration::from_secs(600);
 
@@ -40,8 +42,16 @@ pub(super) type Copy = Arc<OnceCell<Vec<String>>>;
 /// Audio as a switch gets it.
 pub(super) struct Clip {
     pub(super) wav: Vec<u8>,
+    /// For a download that later steps cannot play without asking its server.
+    pub(super) terms: Option<Terms>,
     /// By the switch and its run.
     pub(super) copies: Mutex<BTreeMap<(String, Option<u64>), Copy>>,
+}
+
+impl Clip {
+    pub(super) fn new(wav: Vec<u8>) -> Self {
+        Self { wav, terms: None, copies: Mutex::default() }
+    }
 }
 
 pub(super) type Outcome = Result<Arc<Clip>, Message>;
@@ -64,11 +74,19 @@ impl Cache {
         self.0.locked().get(&key)?.outcome.borrow().clone()
     }
 
+    /// Drops finished audio. Whoever waits for unfinished audio still gets it.
+    pub(super) fn forget(&self, key: Key) {
+        let mut slots = self.0.locked();
+        if slots.get(&key).is_some_and(|slot| slot.outcome.borrow().is_some()) {
+            slots.remove(&key).inspect(|slot| slot.task.abort());
+        }
+    }
+
     /// Waits for the audio. `make` returns it with the time for which it may be kept.
     pub(super) async fn get(
         &self,
         key: Key,
-        make: impl Future<Output = Result<(Vec<u8>, Duration), Problem>> + Send + 'static,
+        make: impl Future<Output = Result<(Clip, Duration), Problem>> + Send + 'static,
     ) -> Outcome {
         let mut outcome = {
             let mut slots = self.0.locked();
@@ -88,11 +106,11 @@ impl Cache {
     async fn fill(
         self,
         key: Key,
-        make: impl Future<Output = Result<(Vec<u8>, Duration), Problem>>,
+        make: impl Future<Output = Result<(Clip, Duration), Problem>>,
         done: watch::Sender<Option<Outcome>>,
     ) {
         let (outcome, kept_for) = match make.await {
-            Ok((wav, kept_for)) => (Ok(Arc::new(Clip { wav, copies: Mutex::default() })), kept_for),
+            Ok((clip, kept_for)) => (Ok(Arc::new(clip)), kept_for),
             Err(problem) => (Err(problem.message()), FAILURE_KEPT_FOR),
         };
         let bytes = outcome.as_ref().map_or(0, |clip| clip.wav.len());
@@ -123,9 +141,9 @@ mod tests {
 
     use super::*;
 
-    async fn slowly(bytes: usize) -> Result<(Vec<u8>, Duration), Problem> {
+    async fn slowly(bytes: usize) -> Result<(Clip, Duration), Problem> {
         sleep(Duration::from_secs(3)).await;
-        Ok((vec![0; bytes], KEPT_FOR))
+        Ok((Clip::new(vec![0; bytes]), KEPT_FOR))
     }
 
     #[tokio::test(start_paused = true)]

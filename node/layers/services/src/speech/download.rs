@@ -12,12 +12,13 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::outages::Kind;
 use fipple_pbx::media::{SOUND_MAX_BYTES, wav};
-use hyper::header::{CACHE_CONTROL, LOCATION};
-use hyper::{HeaderMap, Method, Uri};
+use hyper::header::LOCATION;
+use hyper::{HeaderMap, Method, StatusCode, Uri};
 use tokio::time::timeout;
 
 use super::Synthesizer;
-use super::cache::{KEPT_FOR, Key, Outcome};
+use super::cache::{Clip, Key, Outcome};
+use super::freshness::{self, KEPT_FOR_STEP};
 use crate::runtime::web_client::ServerResponse;
 use crate::runtime::web_client::request::{head, target, with_login};
 
@@ -30,44 +31,87 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
 /// Storage services and URL shorteners take one or two.
 const REDIRECTS_MAX: usize = 3;
 
-/// Audio is kept this long whatever its server says: a step can be decided more than once.
-const KEPT_MIN: Duration = Duration::from_secs(5);
-
 /// A file up to this size converts as fast as a sentence, so it does not wait behind uploads.
 const SHORT_MAX_BYTES: usize = 256 * 1024;
 
+/// How long a caller waits to learn whether audio has changed that could be played as it is.
+const CHECK_WAIT: Duration = Duration::from_secs(2);
+
+/// One step's request for audio.
+#[derive(Clone)]
+struct Download {
+    engines: Synthesizer,
+    account: String,
+    url: String,
+    step: String,
+    has_arrived: Arc<AtomicBool>,
+}
+
 impl Synthesizer {
-    pub(super) async fn downloaded(&self, account: &str, url: &str) -> Outcome {
-        let (own, owner, address) = (self.clone(), account.to_owned(), url.to_owned());
-        let has_arrived = Arc::new(AtomicBool::new(false));
-        let arrival = has_arrived.clone();
-        let make = async move {
-            let audio = timeout(DOWNLOAD_TIMEOUT, own.fetch(&owner, address, &arrival)).await;
-            audio.map_err(|_| Problem::Later(late(&arrival)))?
+    pub(super) async fn downloaded(&self, account: &str, url: &str, step: &str) -> Outcome {
+        let download = Download {
+            engines: self.clone(),
+            account: account.to_owned(),
+            url: url.to_owned(),
+            step: step.to_owned(),
+            has_arrived: Arc::default(),
         };
-        let outcome = timeout(CALLER_WAIT, self.cache.get(Key::of(&[account, url]), make)).await;
-        let outcome = outcome.unwrap_or_else(|_| Err(late(&has_arrived)));
+        let outcome = timeout(CALLER_WAIT, download.current()).await;
+        let outcome = outcome.unwrap_or_else(|_| Err(late(&download.has_arrived)));
         let outage = Kind::Audio.of(account, &without_credentials(url));
         self.outbox.outages.note_coded(outage, outcome.as_ref().err().cloned());
         outcome
     }
+}
 
-    async fn fetch(
-        &self,
-        account: &str,
-        mut url: String,
-        has_arrived: &AtomicBool,
-    ) -> Result<(Vec<u8>, Duration), Problem> {
-        let _share = self.downloads.turn(Who::Account(account.to_owned())).await;
+impl Download {
+    /// The audio that all steps share, or the step's own if that may be out of date.
+    async fn current(&self) -> Outcome {
+        let cache = &self.engines.cache;
+        let shared = Key::of(&[&self.account, &self.url]);
+        let own = Key::of(&[&self.account, &self.url, &self.step]);
+        if let Some(Ok(clip)) = cache.finished(own).filter(|it| it.as_ref().is_ok_and(has_audio)) {
+            return Ok(clip);
+        }
+        let known = cache.get(shared, self.clone().in_time(HeaderMap::new())).await?;
+        let Some(terms) = known.terms.as_ref().filter(|terms| terms.step != self.step) else {
+            return Ok(known);
+        };
+        let check = self.clone().in_time(terms.conditions.clone());
+        let checked = cache.get(own, async { Ok((check.await?.0, KEPT_FOR_STEP)) });
+        let checked = match terms.is_strict {
+            true => Some(checked.await?),
+            false => timeout(CHECK_WAIT, checked).await.ok().and_then(Result::ok),
+        };
+        Ok(checked.filter(has_audio).inspect(|_| cache.forget(shared)).unwrap_or(known))
+    }
+
+    async fn in_time(self, conditions: HeaderMap) -> Result<(Clip, Duration), Problem> {
+        let audio = timeout(DOWNLOAD_TIMEOUT, self.fetch(&conditions)).await;
+        audio.map_err(|_| Problem::Later(late(&self.has_arrived)))?
+    }
+
+    /// The clip has no audio if the conditions show that nothing has changed.
+    async fn fetch(&self, conditions: &HeaderMap) -> Result<(Clip, Duration), Problem> {
+        let Self { engines, account, has_arrived, .. } = self;
+        let mut url = self.url.clone();
+        let _share = engines.downloads.turn(Who::Account(account.to_owned())).await;
         for _ in 0..=REDIRECTS_MAX {
             let (target, uri) = target(&url)?;
-            let request = with_login(head(Method::GET, &uri), &uri, None).body(Body::empty());
+            let mut request = with_login(head(Method::GET, &uri), &uri, None);
+            for (name, value) in conditions {
+                request = request.header(name, value);
+            }
+            let request = request.body(Body::empty());
             let request = request.map_err(|error| Problem::Final(error.to_string().into()))?;
             // Each hop passes the guard.
             let server = (Some(account.to_owned()), target);
             let ServerResponse { status, headers, body } =
-                self.web.exchange(server, request, SOUND_MAX_BYTES).await?;
+                engines.web.exchange(server, request, SOUND_MAX_BYTES).await?;
             match headers.get(LOCATION).and_then(|location| location.to_str().ok()) {
+                _ if status == StatusCode::NOT_MODIFIED && !conditions.is_empty() => {
+                    return Ok((Clip::new(Vec::new()), KEPT_FOR_STEP));
+                }
                 Some(location) if status.is_redirection() => url = redirected(&uri, location),
                 _ if !status.is_success() => return Err(Problem::Answered(status, None)),
                 _ => {
@@ -78,16 +122,21 @@ impl Synthesizer {
                     let file = Vec::from(body.ok_or(Problem::Final(why))?);
                     has_arrived.store(true, Ordering::Relaxed);
                     let converted = match file.len() {
-                        ..=SHORT_MAX_BYTES => self.sounds.converted_at_once(file).await,
-                        _ => self.sounds.converted(account, file).await,
+                        ..=SHORT_MAX_BYTES => engines.sounds.converted_at_once(file).await,
+                        _ => engines.sounds.converted(account, file).await,
                     };
                     let converted = converted.map_err(|it| Problem::Final(it.message()))?;
-                    return Ok((wav::compressed(converted), lifetime(&headers)));
+                    let (kept_for, terms) = freshness::of(&headers, &self.step);
+                    return Ok((Clip { terms, ..Clip::new(wav::compressed(converted)) }, kept_for));
                 }
             }
         }
         Err(Problem::Final(message!("the server redirects more than {0} times", REDIRECTS_MAX)))
     }
+}
+
+fn has_audio(clip: &Arc<Clip>) -> bool {
+    !clip.wav.is_empty()
 }
 
 /// Says whether the server or this node has taken too long.
@@ -113,17 +162,6 @@ fn redirected(from: &Uri, location: &str) -> String {
     }
 }
 
-fn lifetime(headers: &HeaderMap) -> Duration {
-    let values = headers.get_all(CACHE_CONTROL).iter().filter_map(|value| value.to_str().ok());
-    let seconds = values.flat_map(|value| value.split(',')).filter_map(|rule| {
-        match rule.trim().to_ascii_lowercase().as_str() {
-            "no-cache" | "no-store" => Some(0),
-            other => other.strip_prefix("max-age=")?.parse().ok(),
-        }
-    });
-    seconds.min().map_or(KEPT_FOR, Duration::from_secs).clamp(KEPT_MIN, KEPT_FOR)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -139,16 +177,5 @@ mod tests {
         ] {
             assert_eq!(redirected(&from, location), url);
         }
-    }
-
-    #[test]
-    fn a_server_can_only_shorten_the_time_in_the_cache() {
-        let kept =
-            |rule: &str| lifetime(&HeaderMap::from_iter([(CACHE_CONTROL, rule.parse().unwrap())]));
-        assert_eq!(kept("public, Max-Age=60"), Duration::from_secs(60));
-        assert_eq!(
-            [kept("no-store"), kept("max-age=99999"), kept("private")],
-            [KEPT_MIN, KEPT_FOR, KEPT_FOR]
-        );
     }
 }

@@ -20,6 +20,14 @@ impl Feature for SpeechFeature {
 
     fn start(self: Box<Self>, node: &mut Startup<'_>) -> Result<(), Error> {
         let for_calls = Synthesizer::new(Outbox::new(node), node.pbx.sounds.clone(), self.command);
+        #[cfg(unix)]
+        let for_calls = {
+            let local = node.services.find::<crate::managed::LocalSwitch>();
+            let local = local.map(|local| (local.name.clone(), local.folder.clone()));
+            Synthesizer { local, ..for_calls }
+        };
+        #[cfg(unix)]
+        for_calls.remove_leftovers();
         let synthesizer = for_calls.for_background();
         node.pbx.speech.render_by(Box::new(for_calls));
         node.tasks.start("speech", synthesizer.clone(), Synthesizer::keep_storing);

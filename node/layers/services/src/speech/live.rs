@@ -1,29 +1,27 @@
-//! Renders texts while a caller waits, a sentence at a time, and puts the audio on their switch.
+//! Renders texts while a caller waits, a sentence at a time.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::external::Problem;
-use fipple_base::hex::to_hex;
 use fipple_base::message::Message;
 use fipple_base::outages::Kind;
 use fipple_base::{Error, message};
+use fipple_callflow::engine::SpokenInput;
 use fipple_callflow::{Pace, Utterance};
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::{FileSet, Link, Script, SwitchFiles};
 use fipple_model::Engine;
 use fipple_pbx::media::wav;
 use fipple_pbx::speech::{Destination, Rendered, Renderer};
-use fipple_protocol::inert;
-use futures_util::future::{join, try_join_all};
+use futures_util::future::try_join_all;
 use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
-use super::allowance::{Quota, Resource};
+use super::allowance::Resource;
 use super::cache::{Clip, KEPT_FOR, Key, Outcome};
 use super::engines::no_engine;
-use super::service::Service;
+use super::service::{Service, Speech};
 
 /// How long callers do not wait for a service that has failed.
 const SKIPPED_FOR: Duration = Duration::from_secs(30);
@@ -31,17 +29,14 @@ const SKIPPED_FOR: Duration = Duration::from_secs(30);
 /// How long a caller waits for the command, which may have to load a model.
 const COMMAND_WAIT: Duration = Duration::from_secs(5);
 
+/// How long a caller waits for the transcript of their answer: as long as for a pivot.
+const TRANSCRIPT_WAIT: Duration = Duration::from_secs(10);
+
 /// A text that is rendered whole gets the service's timeout once more for so many bytes.
 const BYTES_PER_TIMEOUT: usize = 250;
 
 /// How many sentences are copied to the switch at a time, while the caller hears a pause.
 const SENTENCES_MAX: usize = 4;
-
-/// When the switch deletes a file, in seconds: an hour after the last call can have begun it.
-const ON_SWITCH_S: u64 = KEPT_FOR.as_secs() + 3_600;
-
-/// How much one account may have a node put on switches in an hour: nine hours of audio.
-const BYTES_PER_HOUR: u64 = 512 << 20;
 
 fn key(account: &str, fingerprint: &str, utterance: &Utterance) -> Key {
     let Utterance { text, language, is_male } = utterance;
@@ -97,7 +92,7 @@ impl Job {
             {
                 job.skip(&service, problem.message());
             }
-            Ok((wav::compressed(audio?.wav), KEPT_FOR))
+            Ok((Clip::new(wav::compressed(audio?.wav)), KEPT_FOR))
         };
         self.engines.cache.get(key, make).await
     }
@@ -105,7 +100,8 @@ impl Job {
     async fn by_command(&self, utterance: &Utterance) -> Outcome {
         let (job, text) = (self.clone(), utterance.clone());
         let make = async move {
-            Ok((wav::compressed(job.engines.by_command(&job.account, &text).await?.wav), KEPT_FOR))
+            let audio = job.engines.by_command(&job.account, &text).await?;
+            Ok((Clip::new(wav::compressed(audio.wav)), KEPT_FOR))
         };
         self.engines.cache.get(self.command_key(utterance), make).await
     }
@@ -206,47 +202,6 @@ impl Synthesizer {
         let service = Service::for_speech(&self.outbox, account).await?.map(Arc::new);
         Ok(Job { engines: self.clone(), account: account.to_owned(), service })
     }
-
-    /// Puts a clip on a switch, unless it is there. Returns the files to play.
-    pub(super) async fn place(
-        &self,
-        account: &str,
-        clip: &Clip,
-        switch: Destination<'_>,
-    ) -> Result<Vec<String>, Message> {
-        let at = (switch.name.to_owned(), switch.run);
-        let copy = clip.copies.locked().entry(at).or_default().clone();
-        let send = async || {
-            let quota = Quota { account: account.to_owned(), limit: BYTES_PER_HOUR };
-            if self.allowance.take(&[quota], Resource::Bytes, clip.wav.len()).is_err() {
-                let limit = BYTES_PER_HOUR >> 20;
-                return Err(message!(
-                    "the account has played its {0} MB of new audio for this hour",
-                    limit
-                ));
-            }
-            let sent = self.send(switch.link, clip.wav.clone()).await.map(|file| vec![file]);
-            sent.map_err(|error| {
-                message!("cannot copy the audio to the switch: {0}", error.message())
-            })
-        };
-        copy.get_or_try_init(send).await.cloned()
-    }
-
-    /// Each file has a name of its own, so no two nodes write the same one.
-    async fn send(&self, link: &dyn Link, wav: Vec<u8>) -> Result<String, Error> {
-        let mut id = [0; 16];
-        self.outbox.host.random.fill(&mut id).map_err(Error::io("name a file"))?;
-        let name = format!("fipple-live-{}.wav", to_hex(&id));
-        // The switch does this by itself, because this node may die.
-        let removal = Script::SOUNDS.verb("remove").arg(&name).line();
-        let removal = link.api(inert!("sched_api +{} fipple_speech {}", ON_SWITCH_S, removal));
-        let mut files = SwitchFiles::new(FileSet::SOUNDS);
-        files.want_missing(&name, wav);
-        let (path, scheduled) = join(files.flush(link), removal).await;
-        scheduled?;
-        path?.ok_or_else(|| Error::Usage("the switch has not named the file".to_owned()))
-    }
 }
 
 #[async_trait]
@@ -300,9 +255,24 @@ impl Renderer for Synthesizer {
         &self,
         account: &str,
         url: &str,
+        step: &str,
         switch: Destination<'_>,
     ) -> Result<Vec<String>, Message> {
-        let clip = self.downloaded(account, url).await?;
+        let clip = self.downloaded(account, url, step).await?;
         self.place(account, &clip, switch).await
+    }
+
+    async fn has_transcription(&self, account: &str) -> Result<bool, Error> {
+        Ok(self.transcribes(account).await?.is_some())
+    }
+
+    async fn transcribe(
+        &self,
+        account: &str,
+        audio: &[u8],
+        SpokenInput { language, hints, .. }: &SpokenInput,
+    ) -> Result<String, Message> {
+        let speech = Speech { audio, language, hints };
+        self.transcript(account, speech, TRANSCRIPT_WAIT).await.map_err(|it| it.message())
     }
 }

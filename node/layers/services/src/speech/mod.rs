@@ -2,14 +2,16 @@
 //!
 //! `service` talks to an OpenAI-compatible service, and `engines` tries that and the local command.
 //! `storing` renders an account's fixed texts ahead of calls. What a call needs beyond those stays
-//! in the `cache`, and `live` puts it on the switch. It can contain codes, so no node stores it.
+//! in the `cache`, and `placing` puts it on the switch. It can contain codes, so no node keeps it.
 
 mod allowance;
 mod cache;
 mod download;
 mod engines;
 mod feature;
+mod freshness;
 mod live;
+mod placing;
 pub mod routes;
 mod service;
 mod storing;
@@ -60,6 +62,9 @@ pub struct Synthesizer {
     requests: Shares,
     commands: Shares,
     downloads: Shares,
+    /// The name and the folder of the managed switch on this machine.
+    #[cfg(unix)]
+    local: Option<(String, crate::managed::folder::Folder)>,
 }
 
 impl Synthesizer {
@@ -75,6 +80,8 @@ impl Synthesizer {
             requests: Shares::new("speech", REQUESTS_MAX, 0),
             commands: Shares::new("speech commands", COMMANDS_MAX, 0),
             downloads: Shares::new("downloads", DOWNLOADS_MAX, 0),
+            #[cfg(unix)]
+            local: None,
         }
     }
 

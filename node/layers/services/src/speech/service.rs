@@ -51,6 +51,23 @@ view! {
     }
 }
 
+/// What a service transcribes.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Speech<'a> {
+    /// A WAV file.
+    pub(super) audio: &'a [u8],
+    /// Empty unless it is certain: Whisper would translate any other into it.
+    pub(super) language: &'a str,
+    /// Words that it is likely to have.
+    pub(super) hints: &'a str,
+}
+
+impl<'a> Speech<'a> {
+    pub(super) fn of(audio: &'a [u8]) -> Self {
+        Self { audio, ..Self::default() }
+    }
+}
+
 /// Why a recording has no transcript.
 pub(super) struct NoTranscript {
     pub(super) problem: Problem,
@@ -174,10 +191,10 @@ impl Service {
         allowance: &Allowance,
         web: &WebClient,
         account: &str,
-        audio: &[u8],
+        speech: Speech<'_>,
     ) -> Result<String, NoTranscript> {
         if !self.is_operators() {
-            return Ok(self.transcribe(web, audio).await?);
+            return Ok(self.transcribe(web, speech).await?);
         }
         let default = self.settings().transcription_minutes_per_hour();
         let own = |limits: Limits<'_>| limits.transcription_minutes_per_hour();
@@ -187,7 +204,7 @@ impl Service {
             quota.limit = quota.limit.saturating_mul(60);
         }
         // Other formats count as G.711.
-        let seconds = wav::seconds(audio).unwrap_or(audio.len() / 8_000).max(1);
+        let seconds = wav::seconds(speech.audio).unwrap_or(speech.audio.len() / 8_000).max(1);
         if let Err(limit_s) = allowance.take(&quotas, Resource::Seconds, seconds) {
             let why = message!(
                 "the transcription allowance is used up (minutes per hour: {0})",
@@ -197,7 +214,7 @@ impl Service {
             let problem = if can_fit { Problem::Later(why) } else { Problem::Final(why) };
             return Err(NoTranscript { problem, is_over_allowance: true });
         }
-        let transcript = self.transcribe(web, audio).await;
+        let transcript = self.transcribe(web, speech).await;
         // Otherwise the retries during an outage would use up the allowance.
         if transcript.is_err() {
             allowance.refund(&quotas, Resource::Seconds, seconds);
@@ -205,13 +222,24 @@ impl Service {
         Ok(transcript?)
     }
 
-    /// It names no language: callers speak any, and Whisper would translate them.
-    async fn transcribe(&self, web: &WebClient, audio: &[u8]) -> Result<String, Problem> {
-        // A file cannot contain its own hash.
-        let boundary = to_hex(digest(&SHA256, audio).as_ref());
+    async fn transcribe(&self, web: &WebClient, speech: Speech<'_>) -> Result<String, Problem> {
+        let Speech { audio, language, hints } = speech;
+        // A request cannot contain its own hash.
+        let boundary = to_hex(digest(&SHA256, &[audio, hints.as_bytes()].concat()).as_ref());
         let part = format!("--{boundary}\r\nContent-Disposition: form-data; name=");
         let model = self.settings().transcription_model_at(&self.id.1);
-        let fields = [("model", model), ("response_format", "json")]
+        // The API takes a language without its region.
+        let language = language.split(|it: char| !it.is_ascii_alphabetic()).next();
+        let language = language.unwrap_or_default().to_ascii_lowercase();
+        let fields = [
+            ("model", model),
+            ("response_format", "json"),
+            ("language", &language),
+            ("prompt", hints),
+        ];
+        let fields = fields
+            .into_iter()
+            .filter(|(_, value)| !value.is_empty())
             .map(|(name, value)| format!("{part}\"{name}\"\r\n\r\n{value}\r\n"));
         let start = String::from_iter(fields)
             + &format!("{part}\"file\"; filename=\"message.wav\"\r\n")

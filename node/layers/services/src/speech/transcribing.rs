@@ -8,23 +8,23 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_base::Error;
 use fipple_base::address::without_credentials;
 use fipple_base::external::Problem;
 use fipple_base::fair_share::{Shares, Who};
-use fipple_base::outages::Kind;
+use fipple_base::outages::{self, Kind};
 use fipple_base::peer_requests::PeerResult;
+use fipple_base::{Error, message};
 use fipple_callflow::{GREGORIAN_1970_S, is_url};
 use fipple_cluster::net::Locked;
 use fipple_model::{Audio, Fields, Folder, Mailbox, Message, SendRequest};
 use fipple_pbx::media::{SoundId, Sounds};
-use fipple_store::documents::ACCOUNT_DATABASE;
+use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
 use serde_json::json;
 use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
 use super::allowance::Allowance;
-use super::service::{NoTranscript, Service};
+use super::service::{NoTranscript, Service, Speech};
 use crate::runtime::outbox::{DocumentId, Outbox, Preparation, TRANSCRIPT};
 use crate::runtime::web_client::WebClient;
 use crate::streams::{TRANSCRIPT_MAX, transcribe_by_stream};
@@ -128,6 +128,58 @@ impl Synthesizer {
         let service = Service::for_transcription(&self.outbox, account).await?;
         Ok(service.map(|service| service.transcribes()))
     }
+
+    /// What an account's service makes of some speech within a time.
+    pub(super) async fn transcript(
+        &self,
+        account: &str,
+        speech: Speech<'_>,
+        limit: Duration,
+    ) -> Result<String, Problem> {
+        let service = Service::for_transcription(&self.outbox, account).await?;
+        let none = || Problem::Final(message!("no transcription service is named"));
+        let service = service.ok_or_else(none)?;
+        let asked = service.transcribe_within(&self.allowance, &self.web, account, speech);
+        let asked = timeout(limit, Box::pin(asked)).await.unwrap_or(Err(Problem::TimedOut.into()));
+        let outage = service.outage(Kind::Transcription, None);
+        note_outcome(&self.outbox, account, outage, asked.as_ref().err());
+        let text = asked.map_err(|failure| failure.problem)?;
+        Ok(text.chars().take(TRANSCRIPT_MAX).collect())
+    }
+
+    /// The transcript of a stored recording.
+    pub(crate) async fn transcript_of(
+        &self,
+        account: &str,
+        recording: &Fields,
+    ) -> Result<String, Problem> {
+        let file = audio_of(&self.sounds, &database_of(account), recording).await?;
+        self.transcript(account, Speech::of(&file), FIRST_TIMEOUT).await
+    }
+}
+
+/// An allowance that is used up is no outage of the service.
+fn note_outcome(
+    outbox: &Outbox,
+    account: &str,
+    outage: outages::Service,
+    failure: Option<&NoTranscript>,
+) {
+    let problem = failure.map(|failure| failure.problem.message());
+    let allowance = Kind::Transcription.of(account, "");
+    if failure.is_some_and(|failure| failure.is_over_allowance) {
+        outbox.outages.note_coded(allowance, problem);
+    } else {
+        outbox.outages.note(allowance, None);
+        outbox.outages.note_coded(outage, problem);
+    }
+}
+
+async fn audio_of(sounds: &Sounds, database: &str, document: &Fields) -> Result<Vec<u8>, Problem> {
+    let id = Audio(document).hash().and_then(|hash| SoundId::new(database, hash));
+    let id = id.ok_or_else(|| Problem::Final("the recording is missing".into()))?;
+    let file = sounds.read(&id).await.and_then(PeerResult::known)?;
+    file.ok_or_else(|| Problem::Later("no reachable node has the recording".into()))
 }
 
 impl Transcriber {
@@ -168,15 +220,7 @@ impl Transcriber {
                 Kind::Program.of(account_of(&place), &without_credentials(url))
             }
         };
-        let failure = asked.as_ref().err();
-        let problem = failure.map(|failure| failure.problem.message());
-        let allowance = Kind::Transcription.of(account_of(&place), "");
-        if failure.is_some_and(|failure| failure.is_over_allowance) {
-            self.outbox.outages.note_coded(allowance, problem);
-        } else {
-            self.outbox.outages.note(allowance, None);
-            self.outbox.outages.note_coded(outage, problem);
-        }
+        note_outcome(&self.outbox, account_of(&place), outage, asked.as_ref().err());
         self.finish(&place, Message(&message), asked).await;
     }
 
@@ -233,12 +277,7 @@ impl Transcriber {
     ) -> Result<String, NoTranscript> {
         let ((database, document), account) = (place, account_of(place));
         let _share = self.shares.turn(Who::Account(account.to_owned())).await;
-        let id = Audio(message).hash().and_then(|hash| SoundId::new(database, hash));
-        let id = id.ok_or_else(|| Problem::Final("the recording is missing".into()))?;
-        let file =
-            self.sounds.read(&id).await.and_then(PeerResult::known).map_err(Problem::from)?;
-        let file =
-            file.ok_or_else(|| Problem::Later("no reachable node has the recording".into()))?;
+        let file = audio_of(&self.sounds, database, message).await?;
         match recognizer {
             Recognizer::Stream(url) => {
                 let message = (document.as_str(), Message(message));
@@ -246,7 +285,7 @@ impl Transcriber {
             }
             Recognizer::Service(service) => {
                 let web = WebClient::new(self.outbox.clone());
-                service.transcribe_within(&self.allowance, &web, account, &file).await
+                service.transcribe_within(&self.allowance, &web, account, Speech::of(&file)).await
             }
         }
     }

@@ -11,10 +11,10 @@ use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
 use super::allowance::Resource;
-use super::service::Service;
+use super::service::{Service, Speech};
 
 /// Somebody is waiting, and a transcription takes seconds.
-const TRANSCRIPTION_WAIT: Duration = Duration::from_secs(30);
+pub(super) const TRANSCRIPTION_WAIT: Duration = Duration::from_secs(30);
 
 /// How long the transcription test waits for each engine to say its sentence.
 const SAMPLE_WAIT: Duration = Duration::from_secs(5);
@@ -73,7 +73,8 @@ impl Synthesizer {
         let sample = self.sample(account, text).await?;
         let was_silent = sample.is_none();
         let audio = sample.unwrap_or_else(|| wav::silence(SILENCE_MS));
-        let heard = service.transcribe_within(&self.allowance, &self.web, account, &audio);
+        let heard =
+            service.transcribe_within(&self.allowance, &self.web, account, Speech::of(&audio));
         let heard = timeout(TRANSCRIPTION_WAIT, heard).await;
         let transcript = heard.unwrap_or(Err(Problem::TimedOut.into()));
         let transcript = transcript.map_err(|failure| failure.problem.message());

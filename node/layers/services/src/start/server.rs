@@ -16,6 +16,7 @@ use crate::probes::ProbesFeature;
 use crate::queues::QueuesFeature;
 use crate::redundancy::SwitchCopiesFeature;
 use crate::runtime::feature::Feature;
+use crate::runtime::media_nodes::BESIDE_SWITCH;
 use crate::runtime::outbox::OutboxFeature;
 use crate::sms::SmsFeature;
 use crate::speech::{SpeechCommand, SpeechFeature};
@@ -27,6 +28,8 @@ pub struct Machine {
     pub api: ApiAddress,
     pub files: Paths,
     pub speech_command: Option<SpeechCommand>,
+    /// Whether it has a managed switch.
+    pub has_switch: bool,
 }
 
 impl Machine {
@@ -42,6 +45,12 @@ impl Machine {
     ) -> Result<Prepared, Error> {
         let stream_port = match streams {
             Some(address) => Some(Port::bind(host, address).await?),
+            // Calls need no streams, so the node starts even if another program has the port.
+            None if self.has_switch => {
+                let port = Port::bind(host, BESIDE_SWITCH).await;
+                port.inspect_err(|error| tracing::warn!(%error, "this node carries no streams"))
+                    .ok()
+            }
             None => None,
         };
         Ok(Prepared { machine: self, stream_port, record_days })
@@ -65,7 +74,6 @@ impl Prepared {
     pub(super) fn features(self) -> Vec<Box<dyn Feature>> {
         let machine = self.machine;
         vec![
-            Box::new(DeliveryFeature { api: machine.api }),
             Box::new(StreamsFeature { port: self.stream_port }),
             Box::new(BillingFeature),
             Box::new(BackupFeature { machines: Machines::new(machine.files, self.record_days) }),
@@ -74,6 +82,7 @@ impl Prepared {
             Box::new(SwitchCopiesFeature),
             Box::new(FaxesFeature),
             Box::new(SpeechFeature { command: machine.speech_command }),
+            Box::new(DeliveryFeature { api: machine.api }),
             Box::new(OutboxFeature),
             Box::new(QueuesFeature),
             Box::new(WhatIfFeature),

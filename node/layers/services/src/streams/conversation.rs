@@ -170,7 +170,7 @@ impl Conversation {
     fn start(&self, breaks: u32) -> Start {
         let Ticket { account, call, stream, parameters, track, branches, .. } = &self.ticket;
         let mut parameters = parameters.clone();
-        parameters.insert("call_id".to_owned(), call.clone());
+        parameters.entry("call_id".to_owned()).or_insert_with(|| call.clone());
         parameters.insert(ATTEMPT.to_owned(), self.attempt.to_string());
         if breaks > 0 {
             parameters.insert("fipple_retry".to_owned(), breaks.to_string());

@@ -17,14 +17,14 @@ use fipple_audio::rtp::Packet;
 use fipple_audio::sip::Message;
 use fipple_audio::twilio::Track;
 use fipple_base::Error;
-use fipple_cluster::net::{Host, Random};
+use fipple_cluster::net::{Host, Random, datagrams};
 use fipple_pbx::stream_ticket::Ticket;
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use prometheus_client::registry::Registry;
 use quinn::AsyncUdpSocket;
-use quinn::udp::{RecvMeta, Transmit};
+use quinn::udp::RecvMeta;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
 
@@ -86,10 +86,8 @@ impl Port {
     }
 
     fn send(&self, contents: &[u8], destination: SocketAddr) {
-        let transmit =
-            Transmit { destination, ecn: None, contents, segment_size: None, src_ip: None };
         // SIP repeats what is lost, and late sound is of no use.
-        let _ = self.socket.try_send(&transmit);
+        datagrams::send(&*self.socket, contents, destination);
     }
 
     async fn receive(&self, buffer: &mut [u8]) -> Option<(usize, SocketAddr)> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::{Arg, ArgAction, ArgMatches, Args, FromArgMatches, Subcommand};
 use hyper::Uri;
 
-use super::script::{Action, Format, Method, Pivot, Response, Role, Script};
+use super::script::{Action, Format, Method, Pivot, Response, Role, Script, Transcriber};
 use crate::Error;
 use crate::cli::demo::office::CALL_MAX;
 use crate::cli::demo::sandbox::{Access, DEMO_VARIABLE};
@@ -16,6 +16,7 @@ const CALL_EXAMPLES: &str = "\
 Examples:
   fipple demo call http://localhost:5000/voice --press 1 --press '4711#' --kill
   fipple demo call http://localhost:5000/voice --expect Welcome -- flask run
+  fipple demo call http://localhost:5000/voice --say 'Where is my order?' --expect shipped
   fipple demo call +12125550100 --press 2";
 
 const ANSWER_EXAMPLES: &str = "\
@@ -82,6 +83,13 @@ pub(in crate::cli::demo) struct Common {
     // Longer than the minute for which a call rings by default.
     #[arg(long, value_name = "SECONDS", default_value = "90", value_parser = seconds)]
     timeout: Duration,
+    /// Print a voice agent's words, as this OpenAI-compatible service transcribes them
+    #[arg(long, value_name = "URL", env = "FIPPLE_TRANSCRIBER")]
+    transcriber: Option<String>,
+    /// That service's API key
+    #[arg(long, value_name = "KEY", env = "FIPPLE_TRANSCRIBER_KEY", hide_env_values = true)]
+    #[arg(requires = "transcriber")]
+    transcriber_key: Option<String>,
     /// Use this running demo. Without one, the command starts and removes its own
     #[arg(long, value_name = "KEY@ADDRESS", env = DEMO_VARIABLE, hide_env_values = true)]
     #[arg(value_parser = Access::parse)]
@@ -116,7 +124,9 @@ impl Scripted {
         if let Some([_, next]) = actions.windows(2).find(|pair| pair[0] == Action::HangUp) {
             return Err(Error::Usage(format!("{next} cannot follow --hang-up")));
         }
-        Ok(Plan { script: Script { role, actions, timeout: common.timeout }, common })
+        let api_key = common.transcriber_key.clone();
+        let transcriber = common.transcriber.clone().map(|url| Transcriber { url, api_key });
+        Ok(Plan { script: Script { role, actions, timeout: common.timeout, transcriber }, common })
     }
 }
 
@@ -165,8 +175,9 @@ struct Actions(Vec<Action>);
 type Parser = fn(&str) -> Result<Action, String>;
 
 /// Each flag, the name of its value if it has one, its parser and its help.
-const ACTIONS: [(&str, Option<&str>, Parser, &str); 7] = [
+const ACTIONS: [(&str, Option<&str>, Parser, &str); 8] = [
     ("press", Some("DIGITS"), press, "Press these digits when the call next waits for some"),
+    ("say", Some("TEXT"), say, "Say this at the next question, or to a voice agent"),
     ("no-input", None, |_| Ok(Action::NoInput), "Let the next wait for digits time out"),
     ("speak", Some("SECONDS[#]"), speak, "Speak into the next recording, then press # if given"),
     ("expect", Some("TEXT"), expect, "Wait for a new line of the transcript with this text"),
@@ -220,8 +231,16 @@ fn speak(text: &str) -> Result<Action, String> {
     Ok(Action::Speak(seconds(&text[..text.len() - usize::from(key.is_some())])?, key))
 }
 
+fn say(text: &str) -> Result<Action, String> {
+    words(text).map(Action::Say)
+}
+
 fn expect(text: &str) -> Result<Action, String> {
-    (!text.trim().is_empty()).then(|| Action::Expect(text.to_owned())).ok_or("is empty".into())
+    words(text).map(Action::Expect)
+}
+
+fn words(text: &str) -> Result<String, String> {
+    (!text.trim().is_empty()).then(|| text.to_owned()).ok_or("is empty".into())
 }
 
 fn seconds(text: &str) -> Result<Duration, String> {

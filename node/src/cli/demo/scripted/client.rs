@@ -40,7 +40,7 @@ pub(in crate::cli::demo) async fn run(plan: &Plan, demo: &Access, json: bool) ->
     let Outcome { call_id, cause, error } =
         outcome.unwrap_or_else(|it| Outcome { error: Some(it.to_string()), ..Outcome::default() });
     if json {
-        let said = session.lines.iter().filter(|line| line.kind == Kind::Say);
+        let said = session.lines.iter().filter(|line| matches!(line.kind, Kind::Say | Kind::Agent));
         print_json(&json!({
             "call_id": call_id,
             "said": Vec::from_iter(said.map(|line| &line.text)),

@@ -9,7 +9,8 @@ use super::script::Pivot;
 use crate::Error;
 use crate::cli::demo::office::{Created, direct_number, parse};
 use crate::cli::demo::sandbox::Sandbox;
-use crate::cli::terminal::client::{Client, segment};
+use crate::cli::server::app::add_did;
+use crate::cli::terminal::client::Client;
 
 /// The ends of the DIDs for URLs. There are more of them than scripted calls at a time.
 const SPARE: RangeInclusive<u16> = 150..=199;
@@ -70,10 +71,7 @@ async fn create(
     api_key_id: &str,
 ) -> Result<String, Error> {
     let refused = |error| Error::Demo(format!("cannot point {did} at the application: {error}"));
-    let number = format!("{account}/phone_numbers/{}", segment(did));
-    if client.get(&number).await.is_err() {
-        client.put(&number, json!({})).await.map_err(refused)?;
-    }
+    add_did(client, account, did).await.map_err(refused)?;
     let data = json!({
         "voice_url": voice_url,
         "method": method,

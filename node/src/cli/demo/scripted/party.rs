@@ -9,10 +9,12 @@ use fipple_emulator::party::{Note, PartyId, PartyState, Situation};
 use fipple_emulator::{Switch, SwitchHandle};
 use fipple_rest::account::Story;
 use fipple_rest::read;
+use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::script::{Action, Response, Role, Script};
+use super::agent::{Agent, transcript};
+use super::script::{Action, Response, Role, Script, Transcriber};
 use super::stage::Stage;
 use super::transcript::{Kind, Line, Outcome, Report, lines_of};
 use crate::Error;
@@ -47,9 +49,6 @@ const TIMELINE_POLL: Duration = Duration::from_millis(200);
 const FAILURES: [&str; 2] = ["pivot_failed", "download_failed"];
 const WARNINGS: [&str; 5] = ["warning", "speech_failed", "skipped", "refused", "fallback"];
 
-const NO_STREAMS: &str = "the call has reached an audio stream, and the demo has no audio. Test \
-                          streams on a real switch: see `fipple up`";
-
 /// Plays a script, and reports each line and then the outcome.
 pub(super) async fn play(
     stage: &Stage,
@@ -71,10 +70,13 @@ pub(super) async fn play(
         lines: Vec::new(),
         expected: 0,
         killed: None,
+        agent: Agent::default(),
+        transcribes: script.transcriber.is_some(),
         outcome: Outcome::default(),
     };
     let limit = script.timeout.min(CALL_MAX);
     let played = async {
+        party.use_transcriber(script.transcriber).await?;
         party.enter(script.role).await?;
         timeout(limit, party.act()).await.unwrap_or_else(|_| Err(party.late(limit)))
     };
@@ -121,10 +123,25 @@ struct Party<'a> {
     expected: usize,
     /// The node that it has to restart.
     killed: Option<String>,
+    agent: Agent,
+    /// Whether the agent's replies are to be in words.
+    transcribes: bool,
     outcome: Outcome,
 }
 
 impl Party<'_> {
+    fn account(&self) -> String {
+        format!("/v2/accounts/{}", self.sandbox.account_id)
+    }
+
+    async fn use_transcriber(&self, transcriber: Option<Transcriber>) -> Result<(), Error> {
+        let Some(transcriber) = transcriber else { return Ok(()) };
+        let settings = json!({ "transcription_service": transcriber });
+        let client = self.stage.client()?.with_timeout(DEMO_START_TIMEOUT);
+        let saved = client.patch(&format!("{}/speech", self.account()), settings).await;
+        saved.map(drop).map_err(|why| failed(format!("--transcriber is refused: {why}")))
+    }
+
     async fn enter(&mut self, role: Role) -> Result<(), Error> {
         if self.actions.contains(&Action::Kill) && self.stage.nodes.borrow().len() < 2 {
             return Err(failed("--kill needs a demo with at least two nodes"));
@@ -172,9 +189,7 @@ impl Party<'_> {
     async fn act(&mut self) -> Result<(), Error> {
         loop {
             let situation = self.look().await?;
-            if self.lines.iter().any(|line| line.kind == Kind::Stream) {
-                return Err(failed(NO_STREAMS));
-            } else if self.outcome.cause.is_some() {
+            if self.outcome.cause.is_some() {
                 return self.check_rest();
             } else if self.lines.len() > LINES_MAX {
                 return Err(failed(format!("the transcript has more than {LINES_MAX} lines")));
@@ -191,7 +206,7 @@ impl Party<'_> {
     async fn pass(&mut self, situation: Situation) -> Result<(), Error> {
         let ends_action = match (self.actions.front(), situation) {
             (_, Situation::Talking | Situation::Listening)
-            | (Some(Action::Press(_)), Situation::Asked) => return Ok(()),
+            | (Some(Action::Press(_) | Action::Say(_)), Situation::Asked) => return Ok(()),
             (Some(Action::Kill), _) if self.is_answered => return Ok(()),
             (Some(Action::NoInput), Situation::Asked)
             | (Some(Action::Speak(..)), Situation::Recorded) => true,
@@ -209,13 +224,18 @@ impl Party<'_> {
     async fn look(&mut self) -> Result<Situation, Error> {
         for (switch, id) in self.seats.clone() {
             let state = on(&switch, move |switch| switch.look_at(id)).await?;
-            let Some(PartyState { leg: Some(leg), loopback, situation, notes }) = state else {
+            let Some(PartyState { leg: Some(leg), loopback, dialled, situation, notes }) = state
+            else {
                 continue;
             };
             for (other, id) in self.seats.split_off(0).into_iter().filter(|it| !it.0.is(&switch)) {
                 on(&other, move |switch| switch.dismiss(id)).await?;
             }
+            self.agent.carry(&self.stage.host, &switch, dialled.first());
             self.seats.push((switch, id));
+            let has_ended =
+                notes.iter().any(|(_, note)| matches!(note, Note::HungUp(..) | Note::Hears(_)));
+            self.write_replies(has_ended).await?;
             // A call that an application has placed runs its steps on a loopback.
             let loopback = loopback.filter(|_| self.is_callee);
             self.runs_steps = !self.is_callee || loopback.is_some();
@@ -236,10 +256,29 @@ impl Party<'_> {
         Ok(Situation::Listening)
     }
 
+    async fn write_replies(&mut self, has_ended: bool) -> Result<(), Error> {
+        while let Some(reply) = self.agent.take_reply(has_ended) {
+            let heard_ms = self.stage.host.clock.unix_ms();
+            let length_ms = reply.len() as u64 / 8;
+            let text = match self.transcribes {
+                true => {
+                    let client = self.stage.client()?.with_timeout(TIMELINE_TIMEOUT);
+                    let text = transcript(&client, &self.account(), &reply).await;
+                    text.map_err(|why| {
+                        failed(format!("the agent's reply has no transcript: {why}"))
+                    })?
+                }
+                false => format!("({:.1} s of audio)", length_ms as f64 / 1_000.0),
+            };
+            self.write_at(heard_ms, Kind::Agent, text).await;
+        }
+        Ok(())
+    }
+
     /// Does the next action if its time has come, and returns whether it has.
     async fn try_next(&mut self, situation: Situation) -> Result<bool, Error> {
         let Some(action) = self.actions.front().cloned() else {
-            if situation != Situation::Talking {
+            if situation != Situation::Talking || !self.agent.is_quiet() && self.agent.is_up() {
                 self.since = None;
             } else if self.has_waited(TALKS_FOR) {
                 self.does(Act::HangsUp).await?;
@@ -255,6 +294,7 @@ impl Party<'_> {
             }
             Action::NoInput => situation != Situation::Asked && self.since.is_some(),
             Action::Speak(time, key) => self.speak(situation, time, key).await?,
+            Action::Say(text) => self.say(situation, text).await?,
             Action::Expect(text) => self.has_heard(&text),
             Action::Wait(time) => self.has_waited(time),
             Action::Kill => match self.victim().await {
@@ -299,6 +339,33 @@ impl Party<'_> {
             self.kill(node).await?;
         }
         Ok(true)
+    }
+
+    /// Answers a question, or waits until an agent has finished and then speaks to it.
+    async fn say(&mut self, situation: Situation, text: String) -> Result<bool, Error> {
+        let Some((switch, id)) = self.seats.first().cloned() else { return Ok(false) };
+        if self.since.is_some() {
+            // The question ends when it is passed.
+            let is_asked = situation == Situation::Asked;
+            let has_passed = is_asked && on(&switch, move |switch| switch.party_passes(id)).await?;
+            return Ok(has_passed || !is_asked && (self.agent.is_quiet() || !self.agent.is_up()));
+        } else if situation == Situation::Asked {
+            let words = text.clone();
+            if !on(&switch, move |switch| switch.party_says(id, &words)).await? {
+                return Err(failed(format!(
+                    "the question before --say {text:?} takes only digits"
+                )));
+            }
+        } else if self.agent.is_up() && self.agent.is_quiet() {
+            let client = self.stage.client()?.with_timeout(TIMELINE_TIMEOUT);
+            self.agent.say(&client, &self.account(), &text).await?;
+        } else {
+            return Ok(false);
+        }
+        self.since = Some(Instant::now());
+        self.write(Kind::Speak, text).await;
+        self.expected = self.lines.len();
+        Ok(false)
     }
 
     /// It is done when the recording ends, unless the party hangs up instead of falling silent.
@@ -359,7 +426,7 @@ impl Party<'_> {
             let has_begun = self.since.take().is_some();
             match &action {
                 Action::Wait(_) | Action::HangUp => {}
-                Action::NoInput | Action::Speak(..) if has_begun => {}
+                Action::NoInput | Action::Speak(..) | Action::Say(_) if has_begun => {}
                 Action::Expect(text) if self.has_heard(text) => {}
                 _ => return Err(failed(format!("the call has ended before {action}"))),
             }

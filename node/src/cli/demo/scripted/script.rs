@@ -12,6 +12,15 @@ pub(super) struct Script {
     pub(super) actions: Vec<Action>,
     /// For the whole call, including the wait for it.
     pub(super) timeout: Duration,
+    pub(super) transcriber: Option<Transcriber>,
+}
+
+/// The service that becomes the account's transcription service.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Transcriber {
+    pub(super) url: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) api_key: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -59,6 +68,7 @@ pub(super) enum Action {
     NoInput,
     /// For this long, and then perhaps presses a key.
     Speak(Duration, Option<char>),
+    Say(String),
     Expect(String),
     Wait(Duration),
     Kill,
@@ -74,6 +84,7 @@ impl fmt::Display for Action {
             Self::Speak(time, key) => {
                 write!(f, "--speak {}{}", time.as_secs_f64(), String::from_iter(*key))
             }
+            Self::Say(text) => write!(f, "--say {text:?}"),
             Self::Expect(text) => write!(f, "--expect {text:?}"),
             Self::Wait(time) => write!(f, "--wait {}", time.as_secs_f64()),
             Self::Kill => f.write_str("--kill"),

@@ -45,7 +45,9 @@ pub(super) enum Kind {
     Say,
     Play,
     Press,
+    Speak,
     Silent,
+    Digits,
     Record,
     Recorded,
     Dial,
@@ -56,6 +58,7 @@ pub(super) enum Kind {
     Join,
     Leave,
     Stream,
+    Agent,
     Kill,
     End,
     Warning,
@@ -89,10 +92,18 @@ pub(super) fn lines_of(note: Note, account: &str) -> Vec<(Kind, String)> {
         Note::Runs(application, argument) => match application.as_str() {
             "record" => (Kind::Record, String::new()),
             "conference" => (Kind::Conference, room(&argument, account)),
+            "send_dtmf" => (Kind::Digits, argument.split('@').next().unwrap_or_default().into()),
+            "lua" if argument.starts_with(&format!("{STREAM_SCRIPT} listen")) => (
+                Kind::Warning,
+                "the demo sends no audio to an application that only listens".into(),
+            ),
             "lua" if argument.starts_with(STREAM_SCRIPT) => (Kind::Stream, String::new()),
             _ => return Vec::new(),
         },
         Note::Recorded(time) => (Kind::Recorded, format!("{:.1} s", time.as_secs_f64())),
+        Note::Dials(user) | Note::Reaches(user) | Note::Loses(user, _) if user == "agent" => {
+            return Vec::new();
+        }
         Note::Dials(number) => (Kind::Dial, number),
         Note::Reaches(number) => (Kind::Connect, number),
         Note::Loses(number, cause) => (Kind::Disconnect, format!("{number} ({cause})")),

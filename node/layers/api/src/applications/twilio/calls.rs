@@ -3,51 +3,70 @@
 use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_callflow::application::{Request, Status};
 use fipple_callflow::engine::Fields;
+use fipple_callflow::is_dtmf;
 use fipple_model::no_fields;
 use fipple_pbx::accounts::Rejection;
-use fipple_pbx::history::{History, Owners, Query};
-use fipple_pbx::records::words;
-use fipple_protocol::peer::IdempotencyKey;
-use fipple_services::runtime::calls::state::{self, CallState, Channel, Switch};
+use fipple_services::runtime::calls::state::{self, CallState};
 use fipple_services::runtime::calls::steering;
-use fipple_services::runtime::http::idempotency::{IDEMPOTENCY_KEY, key_in};
 use fipple_services::runtime::http::outcome::Failure;
-use fipple_services::runtime::http::paging::place;
-use fipple_store::journal::Search;
-use fipple_twiml::{API_VERSION, Context, date, sid, sip_user, translate};
+use fipple_twiml::{
+    API_VERSION, Context, Opening, Recorded, Translation, date, sid, sip_user, translate,
+};
 use serde_json::{Value, json};
 
 use super::Asked;
-use super::form::wrong;
+use super::errors::{with_code, wrong};
+use super::form::Form;
 use crate::applications::requests::{RING_S, Tenant, Wish, invalid, occasions};
 
-/// How many calls that are up a list shows. Each takes a command on its switch.
-const LIVE_MAX: usize = 200;
+/// The longest `TimeLimit`, in seconds, as at Twilio.
+const TIME_LIMIT_MAX_S: u64 = 86_400;
+
+/// The parameters of features that a call continues without, each with the value that asks for
+/// nothing.
+const SIDE_FEATURES: [(&str, &str); 13] = [
+    ("AsyncAmd", "false"),
+    ("AsyncAmdStatusCallback", ""),
+    ("AsyncAmdStatusCallbackMethod", "post"),
+    ("CallReason", ""),
+    ("MachineDetection", ""),
+    ("MachineDetectionSilenceTimeout", ""),
+    ("MachineDetectionSpeechEndThreshold", ""),
+    ("MachineDetectionSpeechThreshold", ""),
+    ("MachineDetectionTimeout", ""),
+    ("RecordingChannels", "mono"),
+    ("RecordingStatusCallbackEvent", "completed"),
+    ("RecordingTrack", "both"),
+    ("Trim", "do-not-trim"),
+];
+
+fn context(Tenant { account, realm, api_key_id, .. }: &Tenant) -> Context<'_> {
+    Context { url: None, account, realm, api_key_id, cookies: no_fields() }
+}
+
+fn left_out(form: &Form) -> Vec<(String, Message)> {
+    let is_wanted = |(name, harmless): &&(&str, &str)| {
+        form.all(name).any(|value| !value.eq_ignore_ascii_case(harmless))
+    };
+    let warning = |(name, _): &(&str, _)| {
+        (String::new(), message!("the parameter {0} is not supported", *name))
+    };
+    SIDE_FEATURES.iter().filter(is_wanted).map(warning).collect()
+}
 
 impl Asked {
-    async fn tenant(&self) -> Result<Tenant, Failure> {
-        Tenant::of(&self.state, (&self.requester.caller, &self.account), None).await
-    }
-
     async fn call(&self) -> Result<CallState, Failure> {
         let id = sid::call_of(&self.sid).ok_or_else(|| Rejection::Unknown("such call".into()))?;
         state::get(&self.state, &self.account, &id).await
     }
 
-    fn key(&self) -> Result<Option<IdempotencyKey>, Failure> {
-        let mut headers = self.headers.clone();
-        let twilio = headers.remove("i-twilio-idempotency-token");
-        headers.extend(twilio.map(|key| (IDEMPOTENCY_KEY.parse().ok(), key)));
-        key_in(&headers)
-    }
-
     /// The steps that `Url` or `Twiml` give; none if the request has neither.
-    async fn steps(&self, tenant: &Tenant) -> Result<Option<Fields>, Failure> {
-        let Tenant { account, realm, api_key_id, .. } = tenant;
-        let context = Context { url: None, account, realm, api_key_id, cookies: no_fields() };
-        let form = &self.form;
+    async fn steps(&self, tenant: &Tenant) -> Result<Option<Translation>, Failure> {
+        let (form, context) = (&self.form, context(tenant));
         let (method, other_method) = (form.method("Method")?, form.method("FallbackMethod")?);
         // As at Twilio, the URL wins.
         let (url, twiml) = (form.one("Url"), form.one("Twiml"));
@@ -61,19 +80,32 @@ impl Asked {
                     json!({ "_": context.pivot(url, other_method) }),
                 );
             }
-            return Ok(Some(first));
+            return Ok(Some(Translation { first, warnings: Vec::new() }));
         }
-        let Some(twiml) = twiml else { return Ok(None) };
-        let translation = translate(twiml, context).map_err(|why| invalid("Twiml", why))?;
-        // No timeline has a place for these.
-        if let Some((element, why)) = translation.warnings.into_iter().next() {
-            return Err(wrong(format!("Twiml: {element}: {}.", why.value)));
-        }
-        let end = || Fields::from_iter([("module".to_owned(), "hangup".into())]);
-        Ok(Some(Some(translation.first).filter(|first| !first.is_empty()).unwrap_or_else(end)))
+        twiml
+            .map(|twiml| translate(twiml, context).map_err(|why| invalid("Twiml", why)))
+            .transpose()
     }
 
-    fn shown(&self, call: &CallState) -> Value {
+    /// What a new call does before those steps.
+    async fn opening(&self, tenant: &Tenant) -> Result<Opening<'_>, Failure> {
+        let form = &self.form;
+        let status_url = form.one("RecordingStatusCallback");
+        if let Some(url) = status_url {
+            tenant.check_url("RecordingStatusCallback", url).await?;
+        }
+        let recorded =
+            Recorded { status_url, method: form.method("RecordingStatusCallbackMethod")? };
+        let digits = form.one("SendDigits");
+        if digits.is_some_and(|digits| !is_dtmf(digits)) {
+            let why = "SendDigits must have only 0 to 9, *, #, A to D, and w for a pause.";
+            return Err(with_code("21206", why.into()));
+        }
+        let recorded = form.flag("Record")?.then_some(recorded);
+        Ok(Opening { recorded, digits, warnings: left_out(form) })
+    }
+
+    pub(super) fn shown_call(&self, call: &CallState) -> Value {
         let sid = sid::of_call(&call.id);
         let updated_ms = call.ended_at_ms.or(call.answered_at_ms).unwrap_or(call.created_at_ms);
         json!({
@@ -103,13 +135,13 @@ impl Asked {
 }
 
 /// Twilio's resource has another word than its callbacks for a call that does not ring yet.
-fn status(call: &CallState) -> &'static str {
+pub(super) fn status(call: &CallState) -> &'static str {
     if call.status == Status::Initiated { "queued" } else { call.status.word() }
 }
 
 pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
     let (form, tenant) = (&asked.form, asked.tenant().await?);
-    let (to, from) = (form.required("To")?, form.required("From")?);
+    let (to, from) = (form.required("To", "21201")?, form.required("From", "21213")?);
     let to = match to.split_once(':') {
         Some(("client", _)) => {
             return Err(wrong("fipple does not support Twilio's clients.".into()));
@@ -118,6 +150,11 @@ pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
         None => to.to_owned(),
     };
     let steps = asked.steps(&tenant).await?;
+    let mut opening = asked.opening(&tenant).await?;
+    let longest_seconds = form.number("TimeLimit")?;
+    if longest_seconds.is_some_and(|seconds| !(1..=TIME_LIMIT_MAX_S).contains(&seconds)) {
+        return Err(wrong(format!("TimeLimit must be 1 to {TIME_LIMIT_MAX_S} seconds.")));
+    }
     let events = form.all("StatusCallbackEvent").flat_map(str::split_whitespace);
     let (events, method) =
         (occasions("StatusCallbackEvent", events)?, form.method("StatusCallbackMethod")?);
@@ -133,41 +170,41 @@ pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
         is_twiml: true,
         ..Request::default()
     };
+    let steps = steps.ok_or_else(|| with_code("21205", "Url or Twiml is required.".into()))?;
+    opening.warnings.extend(steps.warnings);
     let wish = Wish {
         to,
         from: from.to_owned(),
         ring_seconds,
-        steps: steps.ok_or_else(|| wrong("Url or Twiml is required.".into()))?,
+        longest_seconds,
+        steps: opening.before(steps.first, context(&tenant)),
         variables: Fields::new(),
         status: callback.map(|url| (request(url), events)),
         key: asked.key()?,
     };
     let (call, _) = tenant.place(wish).await?;
-    Ok((StatusCode::CREATED, Json(asked.shown(&call))).into_response())
+    Ok((StatusCode::CREATED, Json(asked.shown_call(&call))).into_response())
 }
 
 pub(super) async fn fetch(asked: Asked) -> Result<Response, Failure> {
     asked.form.finish()?;
-    Ok(Json(asked.shown(&asked.call().await?)).into_response())
+    Ok(Json(asked.shown_call(&asked.call().await?)).into_response())
 }
 
 pub(super) async fn update(asked: Asked) -> Result<Response, Failure> {
     let (state, wanted) = (&asked.state, asked.form.one("Status"));
-    let steps = match wanted {
-        Some(_) => None,
-        None => {
-            let tenant = asked.tenant().await?;
-            tenant.check_members()?;
-            asked.steps(&tenant).await?.map(|steps| (tenant, steps))
-        }
-    };
+    let tenant = asked.tenant().await?;
+    // As at Twilio, `Status` wins.
+    let steps = asked.steps(&tenant).await?.filter(|_| wanted.is_none());
     asked.form.finish()?;
     if steps.is_none() && !matches!(wanted, Some("completed" | "canceled")) {
         return Err(wrong("Give Url, Twiml, or Status=completed or canceled.".into()));
     }
     let mut call = asked.call().await?;
     match steps {
-        Some((tenant, steps)) => {
+        Some(Translation { first, warnings }) => {
+            let steps = Opening { warnings, ..Opening::default() }.before(first, context(&tenant));
+            tenant.check_members(&steps)?;
             steering::redirect(state, (&tenant.caller, &tenant.account), &call, steps, asked.key()?)
                 .await?
         }
@@ -181,50 +218,5 @@ pub(super) async fn update(asked: Asked) -> Result<Response, Failure> {
             call.status = Status::at_end(call.answered_at_ms.is_some(), "ORIGINATOR_CANCEL");
         }
     }
-    Ok(Json(asked.shown(&call)).into_response())
-}
-
-/// The first page also has the calls that are up.
-pub(super) async fn list(asked: Asked) -> Result<Response, Failure> {
-    let form = &asked.form;
-    let [to, from, wanted, token] =
-        ["To", "From", "Status", "PageToken"].map(|name| form.one(name));
-    let search = Search {
-        terms: to.or(from).map(words::number).into_iter().collect(),
-        before: place("PageToken", token)?,
-        limit: form.page_size()?,
-        ..Search::all(Some(asked.account.clone()))
-    };
-    form.finish()?;
-    let mut calls = if token.is_none() { calls_up(&asked).await? } else { Vec::new() };
-    let query = Query {
-        search,
-        call: None,
-        user: None,
-        is_missed: false,
-        owners: Owners::new(),
-        reach: None,
-    };
-    let page = History(&asked.state.records).calls(&query).await?;
-    calls.extend(page.records.iter().map(|call| CallState::of_record(call.first())));
-    let fits = |filter: Option<&str>, value: &str| filter.is_none_or(|filter| filter == value);
-    calls.retain(|it| fits(to, &it.to) && fits(from, &it.from) && fits(wanted, status(it)));
-    let entries = calls.iter().map(|call| asked.shown(call)).collect();
-    Ok(asked.page(("calls", "Calls.json"), entries, page.next.map(|key| key.to_string())))
-}
-
-async fn calls_up(asked: &Asked) -> Result<Vec<CallState>, Failure> {
-    let mut channels =
-        asked.state.ask_calls(|calls| async move { calls.list().await }).await.channels;
-    channels.retain(|it| it.account.as_ref() == Some(&asked.account) && it.call == it.uuid);
-    channels.sort_by_key(|channel| std::cmp::Reverse(channel.created_at_ms));
-    let mut calls = Vec::new();
-    for channel in channels.into_iter().take(LIVE_MAX) {
-        let switch = Switch { state: &asked.state, name: channel.switch };
-        let dump = switch.dump(&channel.uuid).await?.filter(|it| !Channel(it).is_second_half());
-        calls.extend(
-            dump.map(|it| CallState::of_channel(&channel.uuid, &switch.name, Channel(&it))),
-        );
-    }
-    Ok(calls)
+    Ok(Json(asked.shown_call(&call)).into_response())
 }

@@ -1,15 +1,14 @@
 //! The parameters of a request. One that nobody reads is an error, not a silent omission.
 
+use std::ops::Range;
 use std::sync::Mutex;
 
-use axum::http::StatusCode;
 use fipple_cluster::net::Locked;
 use fipple_services::runtime::http::outcome::Failure;
-use serde_json::Value;
+use fipple_twiml::period;
 use url::form_urlencoded;
 
-/// Parameters of features that fipple lacks, with the value that asks for nothing.
-const HARMLESS: [(&str, &str); 3] = [("Record", "false"), ("AsyncAmd", "false"), ("Page", "0")];
+use super::errors::{with_code, wrong};
 
 /// The entries on a page by default, as at Twilio, and at most.
 const PAGE_SIZE: u32 = 50;
@@ -17,11 +16,7 @@ const PAGE_SIZE_MAX: u32 = 100;
 
 pub(super) struct Form {
     pairs: Vec<(String, String)>,
-    read: Mutex<Vec<&'static str>>,
-}
-
-pub(super) fn wrong(message: String) -> Failure {
-    Failure::new(StatusCode::BAD_REQUEST, "invalid_request", message)
+    read: Mutex<Vec<String>>,
 }
 
 impl Form {
@@ -39,17 +34,35 @@ impl Form {
         self.pairs.iter().find(|(own, _)| own == name).map(|(_, value)| value.as_str())
     }
 
-    pub(super) fn all(&self, name: &'static str) -> impl Iterator<Item = &str> + Clone {
-        self.read.locked().push(name);
-        self.pairs.iter().filter(move |(own, _)| own == name).map(|(_, value)| value.as_str())
+    pub(super) fn all(&self, name: &str) -> impl Iterator<Item = &str> + Clone + use<'_> {
+        let name = name.to_owned();
+        self.read.locked().push(name.clone());
+        self.pairs.iter().filter(move |(own, _)| *own == name).map(|(_, value)| value.as_str())
     }
 
-    pub(super) fn one(&self, name: &'static str) -> Option<&str> {
+    pub(super) fn one(&self, name: &str) -> Option<&str> {
         self.all(name).next()
     }
 
-    pub(super) fn required(&self, name: &'static str) -> Result<&str, Failure> {
-        self.one(name).ok_or_else(|| wrong(format!("{name} is required.")))
+    /// `code` is Twilio's for its absence.
+    pub(super) fn required(&self, name: &str, code: &'static str) -> Result<&str, Failure> {
+        self.one(name).ok_or_else(|| with_code(code, format!("{name} is required.")))
+    }
+
+    pub(super) fn flag(&self, name: &str) -> Result<bool, Failure> {
+        let written = self.one(name).unwrap_or("false").to_ascii_lowercase();
+        written.parse().map_err(|_| wrong(format!("{name} must be true or false.")))
+    }
+
+    /// The Unix milliseconds that a filter admits, with its forms `NAME<` and `NAME>`.
+    pub(super) fn times(&self, name: &str) -> Result<Range<u64>, Failure> {
+        let read = |sign: &str| {
+            let why = || wrong(format!("{name}{sign} must be a date or a time, as in ISO 8601."));
+            self.one(&format!("{name}{sign}")).map(|text| period(text).ok_or_else(why)).transpose()
+        };
+        let on = read("")?.unwrap_or(0..u64::MAX);
+        let start = read(">")?.map_or(on.start, |after| after.start.max(on.start));
+        Ok(start..read("<")?.map_or(on.end, |before| before.end.min(on.end)))
     }
 
     pub(super) fn number(&self, name: &'static str) -> Result<Option<u64>, Failure> {
@@ -67,6 +80,8 @@ impl Form {
 
     /// A larger page is not refused: libraries follow the link to the next one.
     pub(super) fn page_size(&self) -> Result<u32, Failure> {
+        // The token says where a page starts.
+        self.one("Page");
         let wanted = self.number("PageSize")?.map_or(Ok(PAGE_SIZE), u32::try_from);
         Ok(wanted.unwrap_or(PAGE_SIZE_MAX).clamp(1, PAGE_SIZE_MAX))
     }
@@ -74,10 +89,7 @@ impl Form {
     /// Fails if a parameter has not been read.
     pub(super) fn finish(&self) -> Result<(), Failure> {
         let read = self.read.locked();
-        let is_used = |(name, value): &&(String, String)| {
-            read.contains(&name.as_str()) || HARMLESS.contains(&(name, &value.to_ascii_lowercase()))
-        };
-        match self.pairs.iter().find(|pair| !is_used(pair)) {
+        match self.pairs.iter().find(|(name, _)| !read.contains(name)) {
             Some((name, _)) => {
                 Err(wrong(format!("fipple does not support the parameter {name} here.")))
             }
@@ -92,14 +104,4 @@ impl Form {
         let all = pairs.chain(token.map(|token| ("PageToken", token)));
         form_urlencoded::Serializer::new(String::new()).extend_pairs(all).finish()
     }
-}
-
-/// The first fault in the details of a validation error, which has `{field: {rule: {message}}}`.
-pub(super) fn first_problem(details: &Value) -> Option<String> {
-    let (field, rules) = details.as_object()?.iter().next()?;
-    let (_, problem) = rules.as_object()?.iter().next()?;
-    let (_, why) = problem.as_object()?.iter().find(|(name, _)| *name == "message")?;
-    let mut name = field.clone();
-    name.get_mut(..1)?.make_ascii_uppercase();
-    Some(format!("{name}: {}.", why.as_str()?))
 }

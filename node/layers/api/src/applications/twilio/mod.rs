@@ -1,21 +1,25 @@
-//! Twilio's Calls and Recordings resources, so that its libraries only need another base URL.
+//! Twilio's REST resources, so that its libraries only need another base URL.
 
+mod call_lists;
 mod calls;
+pub(crate) mod errors;
 mod form;
+mod messages;
 mod recordings;
 
 use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{RawPathParams, Request, State};
-use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, Method};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Caller, Rejection, Requester, Rights, Scrutiny};
+use fipple_protocol::peer::IdempotencyKey;
 use fipple_services::runtime::accounts::request::basic_login;
 use fipple_services::runtime::http::action::Action;
 use fipple_services::runtime::http::body;
 use fipple_services::runtime::http::envelope::RequestId;
+use fipple_services::runtime::http::idempotency::{IDEMPOTENCY_KEY, key_in};
 use fipple_services::runtime::http::outcome::{Failure, to_the_end};
 use fipple_services::runtime::http::route::Content::Other;
 use fipple_services::runtime::http::route::{Route, route};
@@ -24,6 +28,11 @@ use fipple_services::runtime::state::ApiState;
 use fipple_twiml::{API_VERSION, sid};
 use form::Form;
 use serde_json::{Value, json};
+
+use super::requests::Tenant;
+
+/// How many pages of the log a list reads to fill its own. Libraries follow a short page's link.
+const SCANS_MAX: usize = 20;
 
 /// The longest form, in bytes: the longest TwiML, percent-encoded.
 const FORM_MAX_BYTES: usize = 192 * 1024;
@@ -34,9 +43,15 @@ pub(crate) fn routes() -> Vec<Route> {
     let of_call = "Calls/{call_sid}/Recordings.json";
     vec![
         twilio_route(post.clone(), "Calls.json", Action::PlaceCall, calls::create, "Place a call"),
-        twilio_route(get.clone(), "Calls.json", Action::ReadCalls, calls::list, "List calls"),
+        twilio_route(get.clone(), "Calls.json", Action::ReadCalls, call_lists::list, "List calls"),
         twilio_route(get.clone(), call, Action::ReadCalls, calls::fetch, "Get a call"),
-        twilio_route(post, call, Action::ControlCall, calls::update, "Redirect or end a call"),
+        twilio_route(
+            post.clone(),
+            call,
+            Action::ControlCall,
+            calls::update,
+            "Redirect or end a call",
+        ),
         twilio_route(
             get.clone(),
             of_call,
@@ -52,7 +67,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List recordings",
         ),
         twilio_route(
-            get,
+            get.clone(),
             recording,
             Action::FetchRecording,
             recordings::fetch,
@@ -64,6 +79,28 @@ pub(crate) fn routes() -> Vec<Route> {
             Action::Administer,
             recordings::delete,
             "Delete a recording",
+        ),
+        twilio_route(
+            get.clone(),
+            "Transcriptions/{transcription_sid}",
+            Action::FetchRecording,
+            recordings::transcript,
+            "Get a recording's transcript",
+        ),
+        twilio_route(post, "Messages.json", Action::Administer, messages::create, "Send a text"),
+        twilio_route(
+            get.clone(),
+            "Messages.json",
+            Action::Administer,
+            messages::list,
+            "List texts",
+        ),
+        twilio_route(
+            get,
+            "Messages/{message_sid}",
+            Action::Administer,
+            messages::fetch,
+            "Get a text",
         ),
     ]
 }
@@ -96,7 +133,7 @@ where
                         request: Request| async move {
         let answer =
             async { to_the_end(handler(read(state, action, &names, request).await?)).await };
-        answer.await.unwrap_or_else(error)
+        answer.await.unwrap_or_else(errors::response)
     };
     let path = format!("/{API_VERSION}/Accounts/{{account_sid}}/{path}");
     route(method, &path, respond, format!("{summary} (Twilio-compatible)"))
@@ -118,7 +155,7 @@ async fn read(
 ) -> Result<Asked, Failure> {
     let param = |wanted| names.iter().find(|(name, _)| *name == wanted).map(|(_, value)| value);
     let account = param("account_sid").and_then(sid::account_of).unwrap_or_default().to_owned();
-    let file = param("call_sid").or(param("recording_sid")).unwrap_or_default();
+    let file = names.iter().find(|(name, _)| *name != "account_sid").unwrap_or_default().1;
     let (sid, extension) = file.rsplit_once('.').unwrap_or((file, ""));
     let (headers, extensions) = (request.headers().clone(), request.extensions());
     let address =
@@ -145,31 +182,23 @@ async fn log_in(state: &ApiState, headers: &HeaderMap, address: &str) -> Result<
     Ok(state.accounts.authenticate(&login.token).await?)
 }
 
-/// A failure in Twilio's form, with the nearest of its codes.
-fn error(failure: Failure) -> Response {
-    let (status, code) = match (failure.status, failure.code) {
-        (_, "not_in_progress") => (StatusCode::BAD_REQUEST, 21_220),
-        (_, "call_refused") => (StatusCode::BAD_REQUEST, 21_215),
-        (status @ StatusCode::UNAUTHORIZED, _) => (status, 20_003),
-        (status @ StatusCode::BAD_REQUEST, _) => (status, 20_001),
-        (status, _) => (status, 20_000 + u32::from(status.as_u16())),
-    };
-    let message = match status {
-        StatusCode::UNAUTHORIZED => "Use the account's SID and one of its API keys.".to_owned(),
-        _ => failure.data.as_ref().and_then(form::first_problem).unwrap_or(failure.message),
-    };
-    let content = json!({ "code": code, "message": message, "status": status.as_u16() });
-    let mut response = (status, Json(content)).into_response();
-    let headers = response.headers_mut();
-    headers.extend(failure.retry_after_seconds.map(|seconds| (RETRY_AFTER, seconds.into())));
-    if status == StatusCode::UNAUTHORIZED {
-        // Some libraries send their credentials only after this.
-        headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"fipple\""));
-    }
-    response
+/// Whether a path that has no route is one of Twilio's.
+pub(crate) fn has_path(path: &str) -> bool {
+    path.starts_with(&format!("/{API_VERSION}/"))
 }
 
 impl Asked {
+    async fn tenant(&self) -> Result<Tenant, Failure> {
+        Tenant::of(&self.state, (&self.requester.caller, &self.account), None).await
+    }
+
+    fn key(&self) -> Result<Option<IdempotencyKey>, Failure> {
+        let mut headers = self.headers.clone();
+        let twilio = headers.remove("i-twilio-idempotency-token");
+        headers.extend(twilio.map(|key| (IDEMPOTENCY_KEY.parse().ok(), key)));
+        key_in(&headers)
+    }
+
     fn path(&self, rest: &str) -> String {
         format!("/{API_VERSION}/Accounts/{}/{rest}", sid::of_account(&self.account))
     }
@@ -184,7 +213,7 @@ impl Asked {
         let uri =
             |token: Option<&str>| format!("{}?{}", self.path(path), self.form.for_page(token));
         Json(json!({
-            "page_size": entries.len(),
+            "page_size": self.form.page_size().unwrap_or_default(),
             name: entries,
             "uri": uri(self.form.peek("PageToken")),
             "first_page_uri": uri(None),

@@ -1,4 +1,4 @@
-//! The Recordings resource.
+//! The Recordings and Transcriptions resources.
 
 use std::time::Duration;
 
@@ -6,9 +6,10 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::{Audio, Fields, view};
+use fipple_model::{Audio, Fields, Recording, view};
 use fipple_pbx::accounts::types::{Type, type_of_collection};
 use fipple_pbx::accounts::{Place, Query, Rejection, Rights};
+use fipple_services::delivery::applications::BaseUrl;
 use fipple_services::runtime::audio::respond_with;
 use fipple_services::runtime::http::outcome::Failure;
 use fipple_store::documents::database_of;
@@ -17,7 +18,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::Asked;
-use super::form::wrong;
+use super::errors::wrong;
 
 /// How long a request waits for a new recording. Applications fetch it as soon as they learn its
 /// URL, while it is still on its way from the switch.
@@ -33,6 +34,12 @@ view! {
     }
 }
 
+impl Stored<'_> {
+    fn date(self) -> String {
+        date(self.time_s().saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000))
+    }
+}
+
 fn unknown() -> Failure {
     Rejection::Unknown("such recording".to_owned()).into()
 }
@@ -43,7 +50,8 @@ fn kind() -> Result<&'static Type, Failure> {
 
 fn shown(asked: &Asked, recording: &Fields) -> Value {
     let stored = Stored(recording);
-    let time = date(stored.time_s().saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000));
+    let (time, path) = (stored.date(), recording_path(&asked.account, stored.id()));
+    let base_url = asked.state.service::<BaseUrl>().map(BaseUrl::now).unwrap_or_default();
     json!({
         "sid": sid::of_recording(stored.id()),
         "account_sid": sid::of_account(&asked.account),
@@ -55,7 +63,8 @@ fn shown(asked: &Asked, recording: &Fields) -> Value {
         "start_time": time,
         "duration": stored.seconds().map(|seconds| seconds.to_string()),
         "channels": 1,
-        "uri": format!("{}.json", recording_path(&asked.account, stored.id())),
+        "media_url": format!("{base_url}{path}"),
+        "uri": format!("{path}.json"),
     })
 }
 
@@ -63,7 +72,11 @@ pub(super) async fn list(asked: Asked) -> Result<Response, Failure> {
     let form = &asked.form;
     let in_path = Some(asked.sid.as_str()).filter(|sid| !sid.is_empty());
     let call = in_path.or(form.one("CallSid")).map(|sid| sid::call_of(sid).ok_or_else(unknown));
+    let created_ms = form.times("DateCreated")?;
+    let gregorian = |unix_ms: u64| Some((unix_ms / 1_000 + GREGORIAN_1970_S).to_string());
     let pairs = [
+        ("created_from", gregorian(created_ms.start)),
+        ("created_to", gregorian(created_ms.end - 1)),
         ("full_docs", Some("true".to_owned())),
         ("page_size", Some(form.page_size()?.to_string())),
         ("start_key", form.one("PageToken").map(str::to_owned)),
@@ -113,4 +126,31 @@ pub(super) async fn delete(asked: Asked) -> Result<Response, Failure> {
     let place = Place { account: &asked.account, kind: kind()?, id: &id };
     asked.state.accounts.delete(&asked.requester, &Rights::All, place, None).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+pub(super) async fn transcript(asked: Asked) -> Result<Response, Failure> {
+    asked.form.finish()?;
+    let unknown = || Rejection::Unknown("such transcription".to_owned());
+    let id = sid::transcribed_by(&asked.sid).ok_or_else(unknown)?;
+    let place = Place { account: &asked.account, kind: kind()?, id: &id };
+    let recording = asked.state.accounts.read(&Rights::All, place).await?.data;
+    let text = Recording::of(&recording).transcript().ok_or_else(unknown)?;
+    if asked.extension == "txt" {
+        return Ok(text.to_owned().into_response());
+    }
+    let stored = Stored::of(&recording);
+    let content = json!({
+        "sid": asked.sid,
+        "account_sid": sid::of_account(&asked.account),
+        "api_version": API_VERSION,
+        "recording_sid": sid::of_recording(&id),
+        "status": "completed",
+        "transcription_text": text,
+        "type": "fast",
+        "date_created": stored.date(),
+        "date_updated": stored.date(),
+        "duration": stored.seconds().map(|seconds| seconds.to_string()),
+        "uri": asked.path(&format!("Transcriptions/{}.json", asked.sid)),
+    });
+    Ok(Json(content).into_response())
 }

@@ -18,6 +18,7 @@ impl Feature {
     pub const DIGITS: Self = Self("digits");
     pub const EAVESDROP: Self = Self("eavesdrop");
     pub const ERASE: Self = Self("erase");
+    pub const EXIT: Self = Self("exit");
     pub const HOMES: Self = Self("homes");
     pub const INERT: Self = Self("inert");
     pub const KEYS: Self = Self("keys");
@@ -26,7 +27,9 @@ impl Feature {
     pub const PLAN: Self = Self("plan");
     pub const QUIET: Self = Self("quiet");
     pub const RUN: Self = Self("run");
+    pub const SCREENING: Self = Self("screening");
     pub const SELFTEST: Self = Self("selftest");
+    pub const SPEECH: Self = Self("speech");
     pub const STREAM: Self = Self("stream");
     pub const TIES: Self = Self("ties");
     pub const TIE_TLS: Self = Self("tie_tls");

@@ -185,7 +185,7 @@ pub(super) const TASKS: Type = Type {
     )
 };
 
-static RECORDING_FIELDS: [Field; 10] = [
+static RECORDING_FIELDS: [Field; 11] = [
     text("call", "Call ID", "The UUID of the call"),
     text("caller_name", "Caller name", "The caller's name"),
     text("caller_number", "Caller number", "The caller's number"),
@@ -203,6 +203,7 @@ static RECORDING_FIELDS: [Field; 10] = [
     integer("duration", "Duration", "How long it is, if `record_caller` made it", 0, INTEGER_MAX)
         .unit(Unit::Seconds),
     text("switch", "Switch", "The switch that recorded it"),
+    text("transcript", "Transcript", "Its text, if `record_caller` has asked for that"),
     list("users", "People", "The IDs of the users who talk in it", &ANY_TEXT),
 ];
 pub(super) const RECORDINGS: Type = Type {

@@ -389,7 +389,7 @@ pub(super) const BRANDING: Type = Type {
 };
 
 static SCOPE: Kind = Kind::Word(&fipple_model::Scope::NAMES);
-static API_KEY_FIELDS: [Field; 3] = [
+static API_KEY_FIELDS: [Field; 4] = [
     name("What the key is for"),
     ENABLED,
     list(
@@ -399,6 +399,7 @@ static API_KEY_FIELDS: [Field; 3] = [
          the configuration",
         &SCOPE,
     ),
+    flag("twilio_length", "Twilio's length", "Whether a new key has 32 characters instead of 64"),
 ];
 pub(super) const API_KEYS: Type = kind(
     (API_KEY, "api_keys"),

@@ -1,25 +1,32 @@
 //! Talks to the servers of applications: asks them for steps, and delivers their callbacks.
 
+mod base_url;
+mod members;
 mod outgoing;
 mod response;
+mod texts;
+mod transcripts;
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
+pub use base_url::{ApiAddress, BaseUrl};
 use fipple_base::external::Problem;
 use fipple_base::message;
 use fipple_base::message::Message;
-use fipple_callflow::application::Request;
+use fipple_callflow::application::{Occasion, Report, Request};
+use fipple_model::Step;
 use fipple_pbx::routing::pivot::{PivotClient, Reply};
 use hyper::StatusCode;
-use hyper::header::{LOCATION, SET_COOKIE};
+use hyper::header::{CONTENT_TYPE, LOCATION, SET_COOKIE};
+pub use members::older_member;
 pub use response::hand_down;
 use tokio::time::{sleep, timeout};
 use url::Url;
 
-use crate::https::Https;
 use crate::runtime::web_client::{ServerResponse, WebClient};
+use crate::sms::Sms;
+use crate::speech::Synthesizer;
 
 /// The longest response, in bytes, as at Twilio.
 const RESPONSE_MAX_BYTES: usize = 64 * 1024;
@@ -34,21 +41,11 @@ const CALLBACK_PAUSES: [Duration; 3] =
 
 const CALLBACK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What tells where applications reach REST.
-#[derive(Clone, Debug, Default)]
-pub struct ApiAddress {
-    /// What the operator has configured.
-    pub url: Option<String>,
-    /// The port for the cluster's HTTPS name.
-    pub https_port: u16,
-    /// The scheme and address at which this node listens.
-    pub own: Option<(&'static str, SocketAddr)>,
-}
-
 pub(crate) struct Applications {
-    web: WebClient,
-    api: ApiAddress,
-    https: Https,
+    pub(super) web: WebClient,
+    pub(super) base_url: BaseUrl,
+    pub(super) sms: Sms,
+    pub(super) speech: Synthesizer,
 }
 
 /// A successful response, with the URL that it came from and the call's cookies after it.
@@ -57,29 +54,18 @@ struct Fetched {
     body: Option<hyper::body::Bytes>,
     request: Request,
     has_lost_cookie: bool,
+    is_audio: bool,
+}
+
+impl Fetched {
+    fn body(&self) -> Result<&[u8], Message> {
+        let why =
+            || message!("the response is truncated, or exceeds {0} bytes", RESPONSE_MAX_BYTES);
+        self.body.as_deref().ok_or_else(why)
+    }
 }
 
 impl Applications {
-    pub(crate) fn new(web: WebClient, api: ApiAddress, https: Https) -> Self {
-        Self { web, api, https }
-    }
-
-    fn api_url(&self) -> String {
-        let ApiAddress { url, https_port, own } = &self.api;
-        let named = || {
-            let port = if *https_port == 443 { String::new() } else { format!(":{https_port}") };
-            Some(format!("https://{}{port}", self.https.name()?))
-        };
-        let own = || {
-            let ((scheme, mut address), cluster) = ((*own)?, &self.web.outbox().cluster);
-            if address.ip().is_unspecified() {
-                address.set_ip(cluster.address().ip());
-            }
-            Some(format!("{scheme}://{address}"))
-        };
-        url.clone().or_else(named).or_else(own).unwrap_or_default()
-    }
-
     /// Sends a callback. The queue gets only final outcomes, so a dead URL pauses no other.
     pub(crate) async fn call_back(
         &self,
@@ -87,11 +73,19 @@ impl Applications {
         id: &str,
         request: &Request,
     ) -> Result<(), Problem> {
+        match Report(&request.fields).event().and_then(Occasion::of) {
+            Some(Occasion::Message) => Box::pin(self.pass_on_text(account, id, request)).await,
+            Some(Occasion::Transcription) => Box::pin(self.transcribe(account, id, request)).await,
+            _ => self.insist(account, id, request).await.map(drop),
+        }
+    }
+
+    async fn insist(&self, account: &str, id: &str, request: &Request) -> Result<Fetched, Problem> {
         let mut problem = Problem::TimedOut;
         for pause in CALLBACK_PAUSES {
             sleep(pause).await;
             problem = match timeout(CALLBACK_TIMEOUT, self.fetch(account, id, request)).await {
-                Ok(Ok(_)) => return Ok(()),
+                Ok(Ok(fetched)) => return Ok(fetched),
                 Ok(Err(problem)) => problem,
                 Err(_) => Problem::TimedOut,
             };
@@ -115,7 +109,8 @@ impl Applications {
         let (mut request, mut has_lost_cookie) = (request.clone(), false);
         let mut redirects = 0;
         loop {
-            let (target, sent) = outgoing::build(&request, id, key.as_deref(), &self.api_url())?;
+            let (target, sent) =
+                outgoing::build(&request, id, key.as_deref(), &self.base_url.now())?;
             let server = (Some(account.to_owned()), target);
             let ServerResponse { status, headers, body } =
                 self.web.exchange(server, sent, RESPONSE_MAX_BYTES).await?;
@@ -130,7 +125,9 @@ impl Applications {
             let location = headers.get(LOCATION).and_then(|location| location.to_str().ok());
             match url.zip(location).and_then(|(url, location)| url.join(location).ok()) {
                 _ if status.is_success() => {
-                    return Ok(Fetched { status, body, request, has_lost_cookie });
+                    let kind = headers.get(CONTENT_TYPE);
+                    let is_audio = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"audio/"));
+                    return Ok(Fetched { status, body, request, has_lost_cookie, is_audio });
                 }
                 Some(next) if status.is_redirection() && redirects < REDIRECTS_MAX => {
                     (request.uri, redirects) = (next.into(), redirects + 1);
@@ -150,12 +147,17 @@ impl PivotClient for Applications {
     async fn ask(&self, account: &str, id: &str, request: &Request) -> Result<Reply, Message> {
         let limit = Duration::from_millis(request.timeout_ms);
         let fetched = timeout(limit, self.fetch(account, id, request)).await;
-        let Fetched { status, body, request, has_lost_cookie } =
-            fetched.unwrap_or(Err(Problem::TimedOut)).map_err(|it| it.message())?;
-        let body = body.ok_or_else(|| {
-            format!("the response is truncated, or exceeds {RESPONSE_MAX_BYTES} bytes")
-        })?;
-        let (step, mut warnings) = response::read(&body, account, &request)?;
+        let fetched = fetched.unwrap_or(Err(Problem::TimedOut)).map_err(|it| it.message())?;
+        let Fetched { status, ref request, has_lost_cookie, is_audio, .. } = fetched;
+        if is_audio && request.is_twiml {
+            let step = response::context(account, request, None).play(&request.uri);
+            return Ok(Reply { status: status.as_u16(), bytes: 0, step, warnings: Vec::new() });
+        }
+        let body = fetched.body()?;
+        let (step, mut warnings) = response::read(body, account, request)?;
+        if let Some(why) = older_member(&self.web.outbox().cluster, Step(&step), 0) {
+            return Err(why);
+        }
         let most = fipple_twiml::cookies::JAR_MAX_BYTES;
         let lost = || ("Set-Cookie".into(), message!("a call keeps {0} bytes of cookies", most));
         warnings.extend(has_lost_cookie.then(lost));

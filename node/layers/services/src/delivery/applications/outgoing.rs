@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use fipple_base::external::Problem;
 use fipple_base::http_client::{self, Body};
+use fipple_base::percent::encoded;
 use fipple_callflow::application::Request;
 use fipple_model::Fields;
 use fipple_twiml::{cookies, parameters};
@@ -11,6 +12,7 @@ use hyper::Method;
 use hyper::header::{CONTENT_TYPE, COOKIE};
 use serde_json::Value;
 
+use crate::runtime::ascii;
 use crate::runtime::web_client::request::{
     ID, SIGNATURE, Target, form, head, signature, target, with_login,
 };
@@ -18,13 +20,34 @@ use crate::runtime::web_client::request::{
 const TWILIO_ID: &str = "i-twilio-idempotency-token";
 const TWILIO_SIGNATURE: &str = "x-twilio-signature";
 
-/// Decodes what a query can have literally. Flask does so before an application checks the URL's
-/// signature.
+/// The signs that any server takes literally in a query. Flask decodes them before an application
+/// checks the URL's signature.
+const LITERAL: &str = "!$'()*,/:;?@";
+
+/// Those that Flask leaves encoded, or that are never encoded.
+const STABLE: &str = " %&=+#-._~";
+
 fn as_rebuilt(query: String) -> String {
-    let literal = |query: String, byte: u8| {
-        query.replace(&format!("%{byte:02X}"), char::from(byte).encode_utf8(&mut [0]))
+    let literal = |query: String, sign: char| {
+        query.replace(&format!("%{:02X}", u32::from(sign)), sign.encode_utf8(&mut [0]))
     };
-    b"!$'()*,/:?@".iter().copied().fold(query, literal)
+    LITERAL.chars().fold(query, literal)
+}
+
+/// Keeps what a caller chooses from breaking the signature of a GET. Flask would decode any other
+/// sign too, and a query cannot have it literally.
+fn for_query(name: &str, value: &str) -> String {
+    let is_safe =
+        |sign: &char| sign.is_ascii_alphanumeric() || [LITERAL, STABLE].concat().contains(*sign);
+    let escaped = |sign: char| match is_safe(&sign) {
+        true => sign.to_string(),
+        false => encoded(sign.encode_utf8(&mut [0; 4])),
+    };
+    match name {
+        "CallerName" => ascii::plain(value).chars().filter(is_safe).collect(),
+        "Body" | "SpeechResult" | "TranscriptionText" => value.to_owned(),
+        _ => value.chars().map(escaped).collect(),
+    }
 }
 
 /// `api` is the base URL of REST.
@@ -44,7 +67,13 @@ pub(super) fn build(
     let mut path = uri.path_and_query().map_or("/", |path| path.as_str()).to_owned();
     let (method, body, kind) = match (request.http_verb.as_str(), request.format.as_str()) {
         ("get", _) => {
-            let query = if request.is_twiml { as_rebuilt(form(&fields)) } else { form(&fields) };
+            let safe = |(name, value): (&String, &String)| {
+                (for_query("", name), Value::from(for_query(name, value)))
+            };
+            let query = match &twilio {
+                Some(all) => as_rebuilt(form(&all.iter().map(safe).collect())),
+                None => form(&fields),
+            };
             path = format!("{path}{}{query}", if path.contains('?') { '&' } else { '?' });
             (Method::GET, String::new(), None)
         }

@@ -11,7 +11,7 @@ use url::Url;
 
 /// The modules that send requests, and their settings with URLs.
 const REQUESTING: [&str; 2] = ["pivot", "record_caller"];
-const URLS: [&str; 2] = ["voice_url", "status_url"];
+const URLS: [&str; 3] = ["voice_url", "status_url", "transcription_url"];
 
 /// The longest URL that others may be relative to: twice as long as a step may have. Each relative
 /// URL becomes a copy of it.
@@ -25,13 +25,11 @@ pub(super) fn read(
 ) -> Result<(Fields, Vec<(String, Message)>), Message> {
     // PHP sends the byte order mark of a script that was saved on Windows.
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
-    let url = Url::parse(&request.uri).ok().filter(|url| url.as_str().len() <= BASE_MAX_BYTES);
+    let url = base(request);
     if body.is_empty() {
         return Ok(Default::default());
     } else if request.is_twiml {
-        let (realm, cookies) = (Report(&request.fields).realm(), &request.cookies);
-        let api_key_id = &request.api_key_id;
-        let context = Context { url: url.as_ref(), account, realm, api_key_id, cookies };
+        let context = context(account, request, url.as_ref());
         let Translation { first, warnings } = translate(&text(body), context)?;
         return Ok((first, warnings));
     }
@@ -41,8 +39,22 @@ pub(super) fn read(
     Ok((step, found.into_iter().map(|it| (it.path, it.message)).collect()))
 }
 
+/// What the URLs in a response are relative to.
+pub(super) fn base(request: &Request) -> Option<Url> {
+    Url::parse(&request.uri).ok().filter(|url| url.as_str().len() <= BASE_MAX_BYTES)
+}
+
+pub(super) fn context<'a>(
+    account: &'a str,
+    request: &'a Request,
+    url: Option<&'a Url>,
+) -> Context<'a> {
+    let Request { fields, api_key_id, cookies, .. } = request;
+    Context { url, account, realm: Report(fields).realm(), api_key_id, cookies }
+}
+
 /// What is not UTF-8 comes from an old server, in Latin-1.
-fn text(body: &[u8]) -> String {
+pub(super) fn text(body: &[u8]) -> String {
     let latin = |_| encoding_rs::WINDOWS_1252.decode(body).0.into_owned();
     str::from_utf8(body).map_or_else(latin, str::to_owned)
 }

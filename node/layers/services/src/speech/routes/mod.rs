@@ -12,9 +12,12 @@ use fipple_callflow::language::language_tag;
 use fipple_callflow::{SPEECH_MAX, Utterance, sample_utterance};
 use fipple_model::{Account, Engine};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
-use fipple_rest::speech::{SpeechPreview, SpeechStatus, SpeechTestResult};
+use fipple_pbx::media::wav;
+use fipple_rest::speech::{SpeechPreview, SpeechStatus, SpeechTestResult, SpeechTranscript};
 use serde::Deserialize;
 
+use super::service::Speech;
+use super::trying::TRANSCRIPTION_WAIT;
 use super::{Audio, Progress, Synthesizer, TranscriptionTrial};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Success};
@@ -46,6 +49,17 @@ pub(super) fn routes() -> Vec<Route> {
             .takes("SpeechText")
             .returns(Data("SpeechPreview"))
             .errors(&[400, 409]),
+        account_route(
+            Method::POST,
+            &below("transcript"),
+            AccountAdmin,
+            transcript,
+            "Transcribe audio",
+        )
+        .describe("By the account's transcription service. Nothing is stored.")
+        .takes("SpeechAudio")
+        .returns(Data("SpeechTranscript"))
+        .errors(&[400, 409]),
         account_route(Method::GET, &below("status"), AccountAdmin, status, "Count rendered texts")
             .returns(Data("SpeechStatus")),
         test_route(&below("test"), AccountAdmin, "Test the account's speech service"),
@@ -96,6 +110,28 @@ async fn preview(request: AccountRequest) -> Result<Response, Failure> {
     let problem = problem.map(|it| it.into_part(&mut codes));
     let value = SpeechPreview { audio: STANDARD.encode(wav), engine: engine.word(), problem };
     Ok(Success::coded(Coded { value, codes })?.into_response())
+}
+
+/// Speech to transcribe.
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct SpeechAudio {
+    /// A WAV file in Base64.
+    audio: String,
+}
+
+/// `POST /v2/accounts/{account_id}/speech/transcript`
+async fn transcript(request: AccountRequest) -> Result<Response, Failure> {
+    let SpeechAudio { audio } = request.data()?;
+    let audio = STANDARD.decode(audio).ok().filter(|file| wav::seconds(file).is_some());
+    let why = || Problems::coded("audio", "invalid", message!("must be a WAV file in Base64"));
+    let audio = audio.ok_or_else(|| Rejection::Invalid(why()))?;
+    let engines = request.state.service::<Synthesizer>()?;
+    let text = engines.transcript(request.account(), Speech::of(&audio), TRANSCRIPTION_WAIT);
+    let text = Box::pin(text).await;
+    let text =
+        text.map_err(|why| Failure::coded(StatusCode::CONFLICT, "no_speech", why.message()))?;
+    Ok(Success::ok(&SpeechTranscript { text })?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/speech/status`
@@ -154,4 +190,4 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 #[cfg(test)]
-fipple_schemas::generate!("speech_text", reads: [SpeechText]);
+fipple_schemas::generate!("speech_text", reads: [SpeechAudio, SpeechText]);
