@@ -163,11 +163,12 @@ def test_a_screened_party_declines_and_no_other_trunk_is_tried(office, app):
     assert not caller.sound.seconds("mobile") and not office.provider.backup.received
 
 
-def test_a_screened_party_cannot_dial_past_the_policy(office, app):
-    caller, called = screened(office, app, "<Dial>+19005550123</Dial>")
+def test_a_screened_party_cannot_dial(office, app):
+    caller, called = screened(office, app, "<Dial>+14155550199</Dial>")
     called.sound.press("1")
     talk(caller, called)
     assert not office.provider.trunk.received and not office.provider.backup.received
+    assert "cannot dial" in str(eventually("a notice", lambda: office.rest("GET", "notices")))
 
 
 # Recordings
@@ -197,7 +198,8 @@ def test_a_placed_call_is_recorded_although_its_node_dies(office, app):
     office.cluster.settle()
     stored = app.gets("/stored", within=60)
     (listed,) = eventually("it is stored", app.client().calls(stored["CallSid"]).recordings.list)
-    assert listed.sid == stored["RecordingSid"] and seconds_of(app.download(listed.media_url)) > 3
+    assert listed.sid == stored["RecordingSid"]
+    assert seconds_of(app.download(app.client().recordings(listed.sid).fetch().media_url)) > 3
 
 
 def test_a_conference_is_recorded_and_left_by_star_or_in_time(office, app):
@@ -278,8 +280,12 @@ def test_audio_with_a_validator_is_checked_at_each_play(office, app):
         is_same = request.headers["If-None-Match"] == str(version)
         return (304, {}, b"") if is_same else (200, {"ETag": version}, files[version])
 
-    call = office.call("101", app.answers("<Play>/a.wav</Play>" * 3, **{"a.wav": file}))
+    def voice(_):
+        return "<Play>/a.wav</Play><Redirect/>" if len(app.all("/voice")) <= 3 else ""
+
+    call = office.call("101", app.answers(voice, **{"a.wav": file}))
     ends(call)
+    assert len(app.all("/a.wav")) == 3
     assert call.sound.seconds("music") > 1.5 > call.sound.seconds("ambulance") > 0.6
 
 

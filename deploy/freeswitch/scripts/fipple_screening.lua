@@ -13,10 +13,6 @@ local PATIENCE_MS = 25000
 
 local ASKS_EVERY_MS, LOOKS_EVERY_MS = 1000, 20
 
--- Any other step ends the screening: the leg cannot dial, record or join a conference.
-local ALLOWED = { answer = true, eval = true, loop_playback = true, playback = true, read = true,
-  send_dtmf = true, sleep = true }
-
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, from_hex = Common.variable, Common.from_hex
@@ -56,7 +52,7 @@ local function screen()
     local application, argument = words[1], from_hex(words[2]:sub(2))
     if application == "respond" or application == "hangup" and argument ~= "NORMAL_CLEARING" then
       return session:hangup("NO_ANSWER")
-    elseif not ALLOWED[application] then
+    elseif application == "hangup" then
       return
     end
     for index = 4, #words do

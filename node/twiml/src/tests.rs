@@ -267,4 +267,23 @@ proptest! {
             prop_assert_eq!(faults(&first).iter().find(is_structural).cloned(), None);
         }
     }
+
+    #[test]
+    fn damaged_or_repeated_markup_is_read_without_a_panic(
+        verbs in prop::collection::vec(markup(), 1..4),
+        times in 1..300_usize,
+        damage in prop::collection::vec((any::<prop::sample::Index>(), "[<>&;\"'=/!?#\\[\\]a]{0,3}"), 0..3),
+    ) {
+        let mut letters = Vec::from_iter(verbs.concat().repeat(times).chars().take(64 * 1024));
+        for (place, text) in damage {
+            let place = place.index(letters.len() + 1);
+            letters.splice(place..(place + 1).min(letters.len()), text.chars());
+        }
+        let text = format!("<Response>{}</Response>", String::from_iter(letters));
+        let cookies = &Fields::new();
+        let context = Context { url: None, account: "a", realm: "", api_key_id: "", cookies };
+        let replies = messaging::read(&text, context).map_or(0, |response| response.replies.len());
+        let steps = translated(&text).map_or(0, |it| Value::from(it.first).to_string().len());
+        prop_assert!(replies <= 10 && steps < 4 << 20);
+    }
 }

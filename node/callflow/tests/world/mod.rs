@@ -148,6 +148,7 @@ impl World {
             Wanted::Speaker if self.documents.contains_key("no-flite") => Vec::new(),
             Wanted::Speaker => vec![(FLITE.to_owned(), Fields::new())],
             Wanted::Speech(request) => self.render(request),
+            Wanted::Ability(_) | Wanted::Transcript(_) | Wanted::Warnings(_) => Vec::new(),
             Wanted::Download(url) => {
                 let name = url.rsplit('/').next().filter(|name| name.ends_with(".mp3"));
                 Vec::from_iter(name.map(|name| (format!("/downloads/{name}"), Fields::new())))

@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use fipple_base::Error;
 use fipple_base::hex::to_hex;
+use fipple_base::{Error, message};
+use fipple_callflow::application::Warning;
 use fipple_callflow::engine::Cursor;
 use fipple_callflow::screening_cursor;
 use fipple_cluster::net::Locked;
@@ -26,6 +27,19 @@ use crate::catalog::Catalog;
 
 /// How many legs of a switch wait for a step, and how many are decided. Others ask again.
 const LEGS_MAX: usize = 256;
+
+/// What such a leg can run.
+const APPLICATIONS: [&str; 9] = [
+    "answer",
+    "eval",
+    "hangup",
+    "loop_playback",
+    "playback",
+    "read",
+    "respond",
+    "send_dtmf",
+    "sleep",
+];
 
 /// The length of a UUID.
 const LEG_BYTES: usize = 36;
@@ -104,8 +118,20 @@ impl Screening {
         }
         call.origin.account.clone_from(&program.account.id);
         let Some(step) = self.router.steps(&call).await?.into_iter().next() else { return Ok(()) };
+        let step = self.permitted(&program.account.id, step);
         api.run(inert!("uuid_setvar {} fipple_reply {}", leg, reply(done, step))).await?;
         Ok(())
+    }
+
+    /// The leg has no callflow of its own, so a step that would need one bridges it instead.
+    fn permitted(&self, account: &str, step: DecidedStep) -> DecidedStep {
+        if APPLICATIONS.contains(&step.application.as_str()) {
+            return step;
+        }
+        let why =
+            message!("a party who is being screened cannot dial, record or join a conference");
+        self.router.warn(account, vec![Warning::new(String::new(), why)]);
+        DecidedStep { application: "hangup".into(), argument: "NORMAL_CLEARING".into(), ..step }
     }
 }
 

@@ -126,8 +126,11 @@ impl Router {
 
     async fn download(&self, account: &Account, url: &str, call: &AccountCall<'_>) -> Found {
         let channel = &call.channel;
+        // A call that still rings is answered by a step of its own, and then gets the same audio.
+        let done =
+            channel.done + u32::from(channel.answered_at_ms.is_none() && channel.state != "active");
         // Steps count from 1 again after a transfer, in a new epoch.
-        let step = format!("{} {} {}", channel.uuid, channel.epoch, channel.done);
+        let step = format!("{} {} {done}", channel.uuid, channel.epoch);
         let files = match self.speech.renderer() {
             Some(renderer) => renderer.download(&account.id, url, &step, destination(call)).await,
             None => Err(message!("this node cannot download audio")),
