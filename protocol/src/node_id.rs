@@ -59,8 +59,8 @@ impl FromStr for NodeId {
             return Err(InvalidNodeId);
         }
         let mut bytes = [0; Self::SIZE_BYTES];
-        for (byte, pair) in bytes.iter_mut().zip(digits.chunks_exact(2)) {
-            let [high, low] = [pair[0], pair[1]].map(|digit| char::from(digit).to_digit(16));
+        for (byte, pair) in bytes.iter_mut().zip(digits.as_chunks::<2>().0) {
+            let [high, low] = pair.map(|digit| char::from(digit).to_digit(16));
             let (Some(high), Some(low)) = (high, low) else { return Err(InvalidNodeId) };
             *byte = (high * 16 + low) as u8;
         }

@@ -273,7 +273,7 @@ impl MemoryFile {
 
 /// Counts an operation of a disk whose power is failing.
 fn take_operation(left: &AtomicUsize) -> io::Result<()> {
-    let counted = left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| match left {
+    let counted = left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| match left {
         usize::MAX => Some(usize::MAX),
         left => left.checked_sub(1),
     });

@@ -159,7 +159,7 @@ def test_each_failure_has_its_reason(demo, app):
     cases = {
         "pivot_failed: The pivot request to": (missing, "--format", "kazoo"),
         "download_failed: The audio at": app.serve(("play", {"id": missing})),
-        "stream_failed": app.serve(("stream", {"url": "ws://localhost:9/"})),
+        "WebSocket cannot be reached": app.serve(("stream", {"url": "ws://localhost:9/"})),
         "ended before --press 1": (*hello, "--press", "1"),
         'ended before --expect "Goodbye"': (*hello, "--expect", "Hello", "--expect", "Goodbye"),
         'before --expect "Which"': (*order, "--press", "1#", "--expect", "Which"),

@@ -9,7 +9,6 @@ use std::time::Duration;
 use rcgen::{CertificateParams, KeyPair, PKCS_ED25519};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
 use rustls::quic::{ClientConnection, DirectionalKeys, KeyChange, Keys, Version};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, Side, SignatureScheme};
@@ -44,7 +43,7 @@ impl Disguise {
         let mut chain = vec![CertificateDer::from(certificate)];
         chain.extend((chain_bytes > 0).then(|| CertificateDer::from(vec![0x30; chain_bytes])));
         let key = PrivatePkcs8KeyDer::from(key.serialize_der()).into();
-        let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+        let config = ClientConfig::builder_with_provider(Arc::new(fipple::cluster::crypto_provider()))
             .with_protocol_versions(&[&rustls::version::TLS13])
             .expect("TLS 1.3 is there")
             .dangerous()

@@ -74,7 +74,7 @@ impl Resampling {
             return Ok(());
         };
         let mut done = 0;
-        for piece in self.pending.chunks_exact(CHUNK_FRAMES) {
+        for piece in self.pending.as_chunks::<CHUNK_FRAMES>().0 {
             let piece =
                 InterleavedSlice::new(piece, 1, CHUNK_FRAMES).map_err(|error| error.to_string())?;
             let resampled = resampler.process(&piece, None).map_err(|error| error.to_string())?;

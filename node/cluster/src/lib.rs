@@ -94,6 +94,7 @@ use time::Time;
 use trust::Trust;
 
 pub use clocks::{CLOCK_TOLERANCE_MS, is_off};
+pub use tls::crypto_provider;
 pub use compat::{
     APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, CALLER_ID_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT,
     OFFICES_FORMAT, PERMANENT_AGENTS_FORMAT, REPAIR_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,

@@ -11,7 +11,6 @@ use quinn::TransportErrorCode;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::ring::default_provider;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
@@ -61,9 +60,15 @@ pub(super) fn members(versions: WireVersions) -> Vec<Vec<u8>> {
     versions.all().map(|version| format!("{MEMBERS}{version}").into_bytes()).collect()
 }
 
+/// The cryptography of all TLS in fipple.
+#[expect(deprecated, reason = "it is not post-quantum, but rustls's other provider is aws-lc")]
+pub fn crypto_provider() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 /// What encrypts and signs, the preferred cipher first.
 fn provider() -> Arc<CryptoProvider> {
-    let mut provider = default_provider();
+    let mut provider = crypto_provider();
     if PREFERS_CHACHA20 {
         let is_other = |suite: CipherSuite| suite != CipherSuite::TLS13_CHACHA20_POLY1305_SHA256;
         provider.cipher_suites.sort_by_key(|suite| is_other(suite.suite()));

@@ -10,7 +10,7 @@ use fipple_message::{Message, message};
 use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Take, too_wide, vcard};
 
 /// The later one wins if two fit equally well: commas also occur in names and prices.
-const SEPARATORS: [u8; 4] = [b',', b'|', b';', b'\t'];
+const SEPARATORS: [u8; 4] = *b",|;\t";
 
 /// How many rows decide which separator a file has.
 const SAMPLED_ROWS: usize = 200;

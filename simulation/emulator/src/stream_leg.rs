@@ -20,9 +20,12 @@ use crate::time::Time;
 const REPEATS_AFTER: Duration = Duration::from_millis(500);
 const FRAME: Duration = Duration::from_millis(FRAME_MS);
 
+/// The user that such legs call.
+pub const AGENT: &str = "agent";
+
 /// The habit of such legs: all but the first reply is up to the node.
 pub fn habit() -> (String, Vec<Step>) {
-    ("agent".to_owned(), vec![Step::new(Duration::ZERO, Act::Tries)])
+    (AGENT.to_owned(), vec![Step::new(Duration::ZERO, Act::Tries)])
 }
 
 /// What has come of a tick.
@@ -67,8 +70,8 @@ impl StreamLeg {
         let attempt = variable("sip_h_X-fipple-attempt")?;
         let node: SocketAddr = variable("sip_to_host")?.parse().ok()?;
         let invite = format!(
-            "INVITE sip:agent@{node} SIP/2.0\r\nVia: SIP/2.0/UDP {own};branch=z9hG4bK1\r\n\
-             From: <sip:switch@{own}>;tag=1\r\nTo: <sip:agent@{node}>\r\nCall-ID: {uuid}\r\n\
+            "INVITE sip:{AGENT}@{node} SIP/2.0\r\nVia: SIP/2.0/UDP {own};branch=z9hG4bK1\r\n\
+             From: <sip:switch@{own}>;tag=1\r\nTo: <sip:{AGENT}@{node}>\r\nCall-ID: {uuid}\r\n\
              CSeq: 1 INVITE\r\nContact: <sip:switch@{own}>\r\nX-fipple-ticket: {ticket}\r\n\
              X-fipple-attempt: {attempt}\r\n\r\n{}",
             Description { address: own, keys: None }.write()

@@ -8,7 +8,6 @@ use fipple_protocol::peer::WireVersions;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{ClientConfig, ServerConfig};
 use rustls::client::{ClientSessionMemoryCache, ClientSessionStore, Resumption};
-use rustls::crypto::ring::default_provider;
 use rustls::crypto::ring::sign::any_eddsa_type;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
@@ -53,7 +52,7 @@ impl ResolvesServerCert for Disguise {
 impl Impostor {
     fn new(key: &rcgen::KeyPair, chain: Vec<CertificateDer<'static>>) -> Self {
         let key = any_eddsa_type(&PrivatePkcs8KeyDer::from(key.serialize_der())).unwrap();
-        let mut tls = rustls::ServerConfig::builder_with_provider(Arc::new(default_provider()))
+        let mut tls = rustls::ServerConfig::builder_with_provider(Arc::new(crate::crypto_provider()))
             .with_protocol_versions(&[&rustls::version::TLS13])
             .unwrap()
             .with_no_client_auth()

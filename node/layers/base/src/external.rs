@@ -110,7 +110,7 @@ pub fn configuration() -> io::Result<Arc<ClientConfig>> {
 pub fn trusting(authorities: Vec<CertificateDer<'_>>) -> io::Result<Arc<ClientConfig>> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(authorities);
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(fipple_cluster::crypto_provider());
     let configuration =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let configuration = configuration.map_err(io::Error::other)?;

@@ -38,7 +38,7 @@ async fn handshake(
     certificate: Option<CertificateDer<'static>>,
     address: IpAddr,
 ) -> io::Result<TlsStream<BoxStream>> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(fipple_cluster::crypto_provider());
     let verifier = Pinned { certificate, provider: provider.clone() };
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()

@@ -86,7 +86,8 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin), password: &str) 
     let mut headers = vec![0; number(length.strip_suffix(b":")?)? + ",".len()];
     stream.read_exact(&mut headers).await.ok()?;
     let headers: Vec<_> = headers.split(|byte| *byte == 0).collect();
-    let header = |name: &[u8]| Some(headers.chunks_exact(2).find(|pair| pair[0] == name)?[1]);
+    let header =
+        |name: &[u8]| Some(headers.as_chunks::<2>().0.iter().find(|pair| pair[0] == name)?[1]);
     let given = header(b"REQUEST_URI")?.strip_prefix(b"/")?;
     let length = number(header(b"CONTENT_LENGTH")?)?;
     if KeyDigest::of(given) != KeyDigest::of(password.as_bytes()) {

@@ -73,7 +73,7 @@ impl Identity {
         partner: &PairMachine,
         is_client: bool,
     ) -> Result<BoxStream, Box<dyn std::error::Error + Send + Sync>> {
-        let (provider, mut roots) = (Arc::new(ring::default_provider()), RootCertStore::empty());
+        let (provider, mut roots) = (Arc::new(fipple_cluster::crypto_provider()), RootCertStore::empty());
         roots.add(CertificateDer::from_pem_slice(partner.certificate.as_bytes())?)?;
         let chain = vec![CertificateDer::from_pem_slice(self.certificate_pem.as_bytes())?];
         let key = PrivateKeyDer::from_pem_slice(self.key_pem.as_bytes())?;

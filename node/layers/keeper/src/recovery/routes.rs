@@ -70,7 +70,7 @@ async fn listens(host: &Host, contact: SocketAddr, is_tls: bool) -> bool {
 
 /// Trusts none, so a handshake that gets as far as the certificate fails over that.
 async fn presents_certificate(stream: BoxStream, peer: SocketAddr) -> Option<bool> {
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let config = ClientConfig::builder_with_provider(Arc::new(fipple_cluster::crypto_provider()));
     let config = config.with_safe_default_protocol_versions().ok()?;
     let config = config.with_root_certificates(RootCertStore::empty()).with_no_client_auth();
     let error =

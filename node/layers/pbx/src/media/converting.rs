@@ -115,7 +115,7 @@ mod tests {
     fn a_tone_stays_the_same_at_another_rate() {
         let converted = convert(tone(44_100)).unwrap();
         assert!(wav::is_finished(&converted));
-        let samples = converted[converted.len() - 2 * RATE as usize..].chunks_exact(2);
+        let samples = converted[converted.len() - 2 * RATE as usize..].as_chunks::<2>().0.iter();
         let samples: Vec<_> = samples.map(|two| i16::from_le_bytes([two[0], two[1]])).collect();
         let waves = samples.windows(2).filter(|two| two[0] < 0 && two[1] >= 0).count();
         assert!((438..=442).contains(&waves), "{waves}");

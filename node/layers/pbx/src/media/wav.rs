@@ -83,7 +83,9 @@ impl<'a> Layout<'a> {
 pub fn compressed(file: Vec<u8>) -> Vec<u8> {
     let Some((rate, samples)) = samples(&file) else { return file };
     let sound: Vec<u8> = samples
-        .chunks_exact(2)
+        .as_chunks::<2>()
+        .0
+        .iter()
         .map(|sample| mulaw(i16::from_le_bytes([sample[0], sample[1]])))
         .collect();
     write(MULAW, 1, rate, &sound)

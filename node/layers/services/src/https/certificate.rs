@@ -7,7 +7,6 @@ use fipple_base::message::Message;
 use fipple_base::pem::certified_key;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::client::verify_server_name;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::{PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
@@ -71,7 +70,7 @@ pub(super) fn of_challenge(name: &str, digest: &[u8; 32]) -> Option<Arc<Certifie
     let chain = vec![parameters.self_signed(&key).ok()?.into()];
     // `CertifiedKey::from_der` would refuse the critical extension.
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-    let key = default_provider().key_provider.load_private_key(key).ok()?;
+    let key = fipple_cluster::crypto_provider().key_provider.load_private_key(key).ok()?;
     Some(Arc::new(CertifiedKey::new(chain, key)))
 }
 

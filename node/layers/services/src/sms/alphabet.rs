@@ -87,7 +87,7 @@ pub(super) fn decode(coding: u8, bytes: &[u8]) -> String {
         14 => from(EUC_KR),
         // The higher ones also have a message class, or say that a message is waiting.
         UTF16_CODING | 0x18..=0x1b | 0xe0..=0xef => {
-            let units = bytes.chunks_exact(2).map(|unit| u16::from_be_bytes([unit[0], unit[1]]));
+            let units = bytes.as_chunks().0.iter().copied().map(u16::from_be_bytes);
             String::from_utf16_lossy(&units.collect::<Vec<_>>())
         }
         // The GSM alphabet has seven bits.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::party::{Note, PartyId, PartyState, Situation};
+use fipple_emulator::stream_leg::AGENT;
 use fipple_emulator::{Switch, SwitchHandle};
 use fipple_rest::account::Story;
 use fipple_rest::read;
@@ -71,6 +72,7 @@ pub(super) async fn play(
         expected: 0,
         killed: None,
         agent: Agent::default(),
+        has_lost_agent: false,
         transcribes: script.transcriber.is_some(),
         outcome: Outcome::default(),
     };
@@ -124,6 +126,8 @@ struct Party<'a> {
     /// The node that it has to restart.
     killed: Option<String>,
     agent: Agent,
+    /// Whether the last node that has tried could not reach the agent.
+    has_lost_agent: bool,
     /// Whether the agent's replies are to be in words.
     transcribes: bool,
     outcome: Outcome,
@@ -242,6 +246,11 @@ impl Party<'_> {
             self.outcome.call_id = Some(loopback.unwrap_or(leg).to_string());
             for (at_ms, note) in notes {
                 self.is_answered |= note == Note::Answered;
+                if let Note::Loses(user, cause) = &note
+                    && user == AGENT
+                {
+                    self.has_lost_agent = *cause == "NETWORK_OUT_OF_ORDER";
+                }
                 if self.outcome.cause.is_some() && !matches!(note, Note::Recorded(_)) {
                     continue;
                 } else if let Note::HungUp(cause, _) = note {
@@ -465,6 +474,8 @@ impl Party<'_> {
         let cause = self.outcome.cause.clone().unwrap_or_default();
         if !self.is_answered && cause == "UNALLOCATED_NUMBER" {
             return Err(failed("the office has no callflow for this number"));
+        } else if self.has_lost_agent {
+            return Err(failed("the voice agent's WebSocket cannot be reached, or has failed"));
         }
         let mut failure = None;
         for moment in self.timeline(&call).await?.moments {

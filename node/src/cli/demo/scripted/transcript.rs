@@ -6,6 +6,7 @@ use fipple_callflow::STREAM_SCRIPT;
 use fipple_callflow::language::Language;
 use fipple_emulator::ledger::HungUpBy;
 use fipple_emulator::party::Note;
+use fipple_emulator::stream_leg::AGENT;
 use fipple_pbx::captions::Caption;
 use serde::{Deserialize, Serialize};
 
@@ -101,7 +102,7 @@ pub(super) fn lines_of(note: Note, account: &str) -> Vec<(Kind, String)> {
             _ => return Vec::new(),
         },
         Note::Recorded(time) => (Kind::Recorded, format!("{:.1} s", time.as_secs_f64())),
-        Note::Dials(user) | Note::Reaches(user) | Note::Loses(user, _) if user == "agent" => {
+        Note::Dials(user) | Note::Reaches(user) | Note::Loses(user, _) if user == AGENT => {
             return Vec::new();
         }
         Note::Dials(number) => (Kind::Dial, number),

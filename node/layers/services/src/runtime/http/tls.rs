@@ -55,7 +55,7 @@ pub fn acceptor(
     protocols: Vec<Vec<u8>>,
 ) -> Result<TlsAcceptor, Error> {
     let mut config =
-        ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+        ServerConfig::builder_with_provider(Arc::new(fipple_cluster::crypto_provider()))
             .with_safe_default_protocol_versions()
             .map_err(|error| unusable("TLS for REST", error.to_string()))?
             .with_no_client_auth()
