@@ -10,7 +10,7 @@ use rcgen::{CertificateParams, KeyPair, PKCS_ED25519};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
-use rustls::quic::{ClientConnection, DirectionalKeys, KeyChange, Keys, Version};
+use rustls::quic::{ClientConnection, DirectionalKeys, KeyChange, Keys, Space, Version};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, Side, SignatureScheme};
 
 /// The smallest datagram that may begin a connection (RFC 9000 section 14.1).
@@ -43,12 +43,13 @@ impl Disguise {
         let mut chain = vec![CertificateDer::from(certificate)];
         chain.extend((chain_bytes > 0).then(|| CertificateDer::from(vec![0x30; chain_bytes])));
         let key = PrivatePkcs8KeyDer::from(key.serialize_der()).into();
-        let config = ClientConfig::builder_with_provider(Arc::new(fipple::cluster::crypto_provider()))
-            .with_protocol_versions(&[&rustls::version::TLS13])
-            .expect("TLS 1.3 is there")
-            .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Credulous))
-            .with_client_auth_cert(chain, key);
+        let config =
+            ClientConfig::builder_with_provider(Arc::new(fipple_cluster::crypto_provider()))
+                .with_protocol_versions(&[&rustls::version::TLS13])
+                .expect("TLS 1.3 is there")
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(Credulous))
+                .with_client_auth_cert(chain, key);
         let mut config = config.expect("the key is the certificate's");
         config.alpn_protocols = vec![protocol.as_bytes().to_vec()];
         Self(Arc::new(config))
@@ -301,7 +302,8 @@ impl Stranger {
         let heard = &mut self.heard[level as usize];
         while let Some(piece) = heard.pieces.remove(&heard.next) {
             heard.next += piece.len() as u64;
-            self.refused |= self.tls.read_hs(&piece).is_err();
+            let space = [Space::Initial, Space::Handshake, Space::ApplicationData][level as usize];
+            self.refused |= self.tls.read_hs_in_space(&piece, space).is_err();
         }
     }
 

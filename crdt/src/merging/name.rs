@@ -62,8 +62,7 @@ impl Encoded {
         let bytes = &name_bytes(bytes.to_vec())?;
         let mut rest = Bytes(bytes.get(KIND_AT + 1..)?);
         let (_size, count) = (rest.number()?, rest.number()?);
-        let deps =
-            rest.take(count.checked_mul(HASH_BYTES as u64)?)?.as_chunks().0;
+        let deps = rest.take(count.checked_mul(HASH_BYTES as u64)?)?.as_chunks().0;
         let deps = deps.iter().copied().map(ChangeHash).collect();
         let hash = hash(bytes).try_into().ok().map(ChangeHash)?;
         (bytes[KIND_AT] == PLAIN_CHANGE).then(|| Self { bytes: bytes.to_vec(), hash, deps })

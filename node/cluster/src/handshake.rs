@@ -135,8 +135,7 @@ impl Allowance {
             (&self.handshake_bytes, if handshake > 0 { bytes } else { 0 }),
         ] {
             let take = |left: usize| left.checked_sub(taken);
-            left.try_update(Ordering::Relaxed, Ordering::Relaxed, take)
-                .map_err(|_| CryptoError)?;
+            left.try_update(Ordering::Relaxed, Ordering::Relaxed, take).map_err(|_| CryptoError)?;
         }
         // Without the copy, QUIC would also keep the padding and the rest of the datagram.
         *packet = BytesMut::from(&packet[..bytes]);

@@ -94,7 +94,6 @@ use time::Time;
 use trust::Trust;
 
 pub use clocks::{CLOCK_TOLERANCE_MS, is_off};
-pub use tls::crypto_provider;
 pub use compat::{
     APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, CALLER_ID_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT,
     OFFICES_FORMAT, PERMANENT_AGENTS_FORMAT, REPAIR_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
@@ -120,6 +119,7 @@ pub use shared::Shared;
 pub use storage::{Storage, prefer, prefer_storing};
 pub use task::{boxed, spawn};
 pub use time::EARLIEST_UNIX_MS;
+pub use tls::crypto_provider;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};
 pub use watchdog::Watchdog;
 

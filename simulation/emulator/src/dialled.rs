@@ -140,7 +140,7 @@ impl Switch {
                 dialling.key = Some(key);
                 if let Some(at) = extended {
                     // Without an end of its own, only that of the whole step is left.
-                    dialling.gives_up_at = Some(at).filter(|_| seconds != Some(0));
+                    dialling.gives_up_at = (seconds != Some(0)).then_some(at);
                 }
             }
         });

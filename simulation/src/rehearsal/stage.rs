@@ -310,9 +310,9 @@ impl<'a> Stage<'a> {
 fn build(system: &System) -> Result<World, Error> {
     let layout = &system.layout;
     let mut world = World::new(SEED, NETWORK, Trace::default())?;
-    for switch in 0..layout.switches.len() {
+    for (switch, place) in layout.switches.iter().enumerate() {
         world.add_switch(emulated_switch(system, switch)?)?;
-        if layout.switches[switch].is_public {
+        if place.is_public {
             world.make_public(switch);
         }
     }

@@ -19,7 +19,10 @@ pub(crate) async fn start(key: Option<String>) -> String {
     let tls = key.map(|key| {
         let certificate = CertificateDer::from_pem_file(std::env::var("SSL_CERT_FILE").unwrap());
         let (chain, key) = (vec![certificate.unwrap()], PrivateKeyDer::from_pem_file(key).unwrap());
-        let settings = rustls::ServerConfig::builder().with_no_client_auth();
+        let provider = fipple_cluster::crypto_provider().into();
+        let settings = rustls::ServerConfig::builder_with_provider(provider);
+        let settings =
+            settings.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         TlsAcceptor::from(Arc::new(settings.with_single_cert(chain, key).unwrap()))
     });
     tokio::spawn(async move {

@@ -26,7 +26,7 @@ pub(crate) fn whereabouts(
     listen: SocketAddr,
     lan: Option<IpAddr>,
 ) -> (Option<SocketAddr>, Option<SocketAddr>) {
-    let bound = Some(listen).filter(|_| !listen.ip().is_unspecified());
+    let bound = (!listen.ip().is_unspecified()).then_some(listen);
     let at_site = bound.or(lan.map(|ip| SocketAddr::new(ip, listen.port())));
     match role {
         Role::Full => (advertised.or(bound), at_site),

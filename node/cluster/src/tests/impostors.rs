@@ -52,11 +52,12 @@ impl ResolvesServerCert for Disguise {
 impl Impostor {
     fn new(key: &rcgen::KeyPair, chain: Vec<CertificateDer<'static>>) -> Self {
         let key = any_eddsa_type(&PrivatePkcs8KeyDer::from(key.serialize_der())).unwrap();
-        let mut tls = rustls::ServerConfig::builder_with_provider(Arc::new(crate::crypto_provider()))
-            .with_protocol_versions(&[&rustls::version::TLS13])
-            .unwrap()
-            .with_no_client_auth()
-            .with_cert_resolver(Arc::new(Disguise(Arc::new(CertifiedKey::new(chain, key)))));
+        let mut tls =
+            rustls::ServerConfig::builder_with_provider(Arc::new(crate::crypto_provider()))
+                .with_protocol_versions(&[&rustls::version::TLS13])
+                .unwrap()
+                .with_no_client_auth()
+                .with_cert_resolver(Arc::new(Disguise(Arc::new(CertifiedKey::new(chain, key)))));
         tls.alpn_protocols = vec![DOOR.to_vec()];
         let config = ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(tls).unwrap()));
         let endpoint =

@@ -18,8 +18,12 @@ pub fn certified_key(chain: &[u8], key: &[u8]) -> Result<CertifiedKey, Message> 
             false => "the key must be in the format PEM, without a passphrase",
         }
     })?;
-    CertifiedKey::from_der(chain, key, &fipple_cluster::crypto_provider()).map_err(|error| match error {
-        rustls::Error::InconsistentKeys(_) => "the key does not belong to the certificate".into(),
-        other => message!("it needs RSA from 2,048 bits, P-256, P-384 or Ed25519: {0}", other),
+    CertifiedKey::from_der(chain, key, &fipple_cluster::crypto_provider()).map_err(|error| {
+        match error {
+            rustls::Error::InconsistentKeys(_) => {
+                "the key does not belong to the certificate".into()
+            }
+            other => message!("it needs RSA from 2,048 bits, P-256, P-384 or Ed25519: {0}", other),
+        }
     })
 }

@@ -157,8 +157,8 @@ impl Client {
         let text = str::from_utf8(&body).map_err(io::Error::other)?;
         let page = ListObjectsV2::parse_response(text).map_err(io::Error::other)?;
         let objects = page.contents.into_iter().map(|found| {
-            let modified = found.last_modified.and_then(|text| text.parse::<Timestamp>().ok());
-            let modified_ms = modified.and_then(|time| u64::try_from(time.as_millisecond()).ok());
+            let modified_ms =
+                found.last_modified.and_then(|time| u64::try_from(time.as_millisecond()).ok());
             let modified_ms =
                 modified_ms.ok_or_else(|| io::Error::other("it lists an object without a date"))?;
             Ok(Object { name: found.key, modified_ms })

@@ -61,7 +61,7 @@ fn has_stopped(samples: &[Sample]) -> bool {
 
 pub(super) async fn watch(keeper: &Keeper<'_>, problem: &ProblemSlot) -> Infallible {
     let (mut samples, mut missed, mut has_answered) = (Vec::new(), 0, false);
-    for number in 0_u64.. {
+    for number in 0..=u64::MAX {
         let (next, state) = (Instant::now() + PING_INTERVAL, *keeper.recovery.state.borrow());
         let is_watched = matches!(state, State::Serving(_) | State::Unknown);
         has_answered &= is_watched;

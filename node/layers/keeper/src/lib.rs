@@ -98,7 +98,7 @@ pub async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infallible,
     #[cfg(feature = "server")]
     let pairing = Box::pin(pair::run(&keeper));
     #[cfg(not(feature = "server"))]
-    let pairing = std::future::pending();
+    let pairing = std::future::pending::<Infallible>();
     let (lookup, node_problem, directory_problem, sip_problem) = Default::default();
     let node = async {
         match data_dir {
@@ -107,19 +107,19 @@ pub async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infallible,
         }
     };
     let problems = [&node_problem, &directory_problem, &sip_problem];
-    Ok(tokio::select! {
+    tokio::select! {
         biased;
-        never = directory::serve(&keeper, &directory_problem) => never,
-        never = keeper.uplink.run(&keeper.host, connect) => never,
-        never = pairing => never,
-        never = Box::pin(recovery::run(&keeper)) => never,
-        never = hang::watch(&keeper, &sip_problem) => never,
-        never = node => never,
-        never = overrides::share(folder) => never,
-        ended = removal::follow(&keeper, data_dir.is_some()) => return Err(ended),
-        never = public::follow(&keeper, &lookup) => never,
-        never = Box::pin(keeper.keep(&binary, &lookup, problems)) => never,
-    })
+        never = directory::serve(&keeper, &directory_problem) => match never {},
+        never = keeper.uplink.run(&keeper.host, connect) => match never {},
+        never = pairing => match never {},
+        never = Box::pin(recovery::run(&keeper)) => match never {},
+        never = hang::watch(&keeper, &sip_problem) => match never {},
+        never = node => match never {},
+        never = overrides::share(folder) => match never {},
+        ended = removal::follow(&keeper, data_dir.is_some()) => Err(ended),
+        never = public::follow(&keeper, &lookup) => match never {},
+        never = Box::pin(keeper.keep(&binary, &lookup, problems)) => match never {},
+    }
 }
 
 /// As sd_booted(3).

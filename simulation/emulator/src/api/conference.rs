@@ -201,9 +201,9 @@ impl Switch {
         for (number, member) in room.members.iter().rev() {
             let (channel_name, name, caller) = self.caller_of_member(member);
             let flags = [
-                Some("hear").filter(|_| member.hears),
-                Some("speak").filter(|_| member.speaks),
-                Some("floor").filter(|_| room.floor == Some(*number)),
+                member.hears.then_some("hear"),
+                member.speaks.then_some("speak"),
+                (room.floor == Some(*number)).then_some("floor"),
             ];
             let flags: Vec<&str> = flags.into_iter().flatten().collect();
             let fields = [

@@ -64,7 +64,7 @@ impl Gateway {
             settings,
             registration: if registers { trying } else { Registration::Off },
             failures: 0,
-            up_since: Some(now).filter(|_| !registers),
+            up_since: (!registers).then_some(now),
             next_ping: now,
             answered_pings: 0,
         }

@@ -55,7 +55,7 @@ pub(super) async fn channel(
         }
         (own, _) => own.clone(),
     };
-    Ok(Some(found).filter(|_| owner.as_deref() == Some(account)).ok_or_else(unknown)?)
+    Ok((owner.as_deref() == Some(account)).then_some(found).ok_or_else(unknown)?)
 }
 
 /// Hangs up or transfers a channel of an account.

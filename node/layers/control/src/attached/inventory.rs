@@ -63,7 +63,7 @@ impl Inventory {
         if is_answer && !event.is_sent_by_client() {
             let text = String::from_utf8_lossy(event.body());
             let values: Vec<&str> = text.split(&self.separator).collect();
-            for record in values.chunks_exact(1 + HEADERS.len()) {
+            for record in values.as_chunks::<{ 1 + HEADERS.len() }>().0 {
                 self.note(record[0] == "1", &ChannelDump::of_headers(&record[1..]));
             }
             self.events.send_modify(|events| *events += 1);

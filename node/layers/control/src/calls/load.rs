@@ -23,7 +23,7 @@ const COST: u64 = LOAD_INTERVAL.as_secs();
 /// Publishes the load periodically, for the lifetime of the node.
 pub(super) async fn tell(metrics: CallMetrics, peers: Arc<dyn Peers>) {
     let (mut news, mut events_before) = (News::default(), metrics.events());
-    for second in 1_u64.. {
+    for second in 1..=u64::MAX {
         sleep(Duration::from_secs(1)).await;
         if second.is_multiple_of(COST) {
             let events = metrics.events();

@@ -14,7 +14,6 @@ use fipple_cluster::net::{BoxStream, Listener, Locked};
 use fipple_pbx::catalog::PairMachine;
 use fipple_services::managed::folder::{File, Folder};
 use fipple_services::managed::pair::PORT;
-use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
@@ -73,7 +72,8 @@ impl Identity {
         partner: &PairMachine,
         is_client: bool,
     ) -> Result<BoxStream, Box<dyn std::error::Error + Send + Sync>> {
-        let (provider, mut roots) = (Arc::new(fipple_cluster::crypto_provider()), RootCertStore::empty());
+        let (provider, mut roots) =
+            (Arc::new(fipple_cluster::crypto_provider()), RootCertStore::empty());
         roots.add(CertificateDer::from_pem_slice(partner.certificate.as_bytes())?)?;
         let chain = vec![CertificateDer::from_pem_slice(self.certificate_pem.as_bytes())?];
         let key = PrivateKeyDer::from_pem_slice(self.key_pem.as_bytes())?;

@@ -128,7 +128,7 @@ impl Half {
 }
 
 pub(super) async fn run(keeper: &Keeper<'_>) -> Infallible {
-    let Some(address) = keeper.machine.pair else { return books::release_all(keeper).await };
+    let Some(address) = keeper.machine.pair else { match books::release_all(keeper).await {} };
     let identity = loop {
         match link::Identity::load_or_create(keeper.folder) {
             Ok(identity) => break identity,

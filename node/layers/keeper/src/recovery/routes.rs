@@ -11,7 +11,6 @@ use std::time::Duration;
 use fipple_cluster::net::activity::tcp_peers;
 use fipple_cluster::net::{BoxStream, Host};
 use futures_util::{StreamExt, stream};
-use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;

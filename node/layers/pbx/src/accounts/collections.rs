@@ -569,7 +569,7 @@ fn check(
         let [had, has] = [&before, &after]
             .map(|it| useless_steps(Callflow::of(it).first_step().unwrap_or_default()));
         let new = has.into_iter().find(|why| !had.contains(why))?;
-        Some(Problems::one("flow", "invalid", new)).filter(|_| kind.name == CALLFLOW)
+        (kind.name == CALLFLOW).then(|| Problems::one("flow", "invalid", new))
     };
     let ignored = || {
         let before = before.as_object().filter(|_| kind.name == RESOURCE)?;
@@ -656,7 +656,7 @@ pub(super) fn refusal(error: Error, place: Place<'_>) -> Error {
                 "phone_number" => return Rejection::Exists(format!("phone number {value}")).into(),
                 other => other,
             };
-            let holder = Some(document.as_str()).filter(|_| database == database_of(place.account));
+            let holder = (database == database_of(place.account)).then_some(document.as_str());
             Rejection::taken_by(field, &value, holder).into()
         }
         Error::Documents(fipple_crdt::Error::AlreadyExists { .. }) => {

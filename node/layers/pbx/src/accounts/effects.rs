@@ -110,7 +110,7 @@ impl Accounts {
         }
         let for_speech = match place.kind.name {
             CALLFLOW => unsupported_step([before, after], needs_speech),
-            SPEECH => Some("url".to_owned()).filter(|_| before.is_empty()),
+            SPEECH => before.is_empty().then(|| "url".to_owned()),
             "vmbox" => new_transcription_service(before, after).then(|| "transcription_url".into()),
             _ => None,
         };

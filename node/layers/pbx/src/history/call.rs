@@ -66,7 +66,7 @@ impl Call {
             || real.any(|leg| !self.is_for_recipient(leg) && leg.kind() != LegKind::Bot);
         let is_by_phone =
             has_dialed && self.recipient().is_some_and(|it| it.kind() == LegKind::Phone);
-        Some(self.first()).filter(|_| self.is_placed() && !is_by_phone)
+        (self.is_placed() && !is_by_phone).then(|| self.first())
     }
 
     /// Whether an application began it. The first half of its loopback runs the steps after the

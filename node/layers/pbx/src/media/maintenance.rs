@@ -52,7 +52,7 @@ impl Sounds {
     }
 
     async fn tidy(&self) {
-        for round in 0.. {
+        for round in 0..=usize::MAX {
             let removed = match round % ABANDONED_ROUNDS {
                 0 => self.on_disk(SoundDisk::remove_abandoned).await,
                 _ => Ok(()),

@@ -192,7 +192,7 @@ impl Provisioning {
         account: &Fields,
         key: &str,
     ) -> Result<Option<Holder>, Error> {
-        let (device, secret) = key.split_once('.').map_or(("", key), |parts| parts);
+        let (device, secret) = key.split_once('.').unwrap_or(("", key));
         if device.is_empty() {
             let sealed = Account::new("", account).provisioning_secret();
             let is_right = self.has_secret(database, sealed, secret).await?;

@@ -86,7 +86,6 @@ async fn greet(mut stream: BoxStream, tls: Option<TlsAcceptor>) -> Result<Arriva
         stream = Box::new(tls.accept(stream).await?);
     }
     let mut signature = None;
-    #[expect(clippy::result_large_err, reason = "tungstenite decides the type")]
     let note = |request: &Request, response: Response| {
         signature = request.headers().get(SIGNATURE).cloned();
         Ok(response)

@@ -27,12 +27,12 @@ fn verified(line: &[u8]) -> &str {
 /// Adds lines to a file, and returns where they start. They are on the disk when this returns.
 pub(super) fn append(file: &BoxStorage, lines: &[String]) -> io::Result<u64> {
     let length = file.len()?;
-    let mut last = [b'\n'];
+    let mut last = *b"\n";
     if length > 0 {
         file.read(length - 1, &mut last)?;
     }
     // A power failure can leave half a line at the end. It must not become part of a record.
-    let mut text = if last == [b'\n'] { Vec::new() } else { vec![b'\n'] };
+    let mut text = if last == *b"\n" { Vec::new() } else { vec![b'\n'] };
     for line in lines {
         text.extend(line.as_bytes());
         text.extend(trailer::of(line.as_bytes()));

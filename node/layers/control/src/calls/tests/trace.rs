@@ -136,7 +136,7 @@ async fn a_command_that_the_fence_rejects_is_tried_in_the_new_epoch_and_fails_ot
     // Another client keeps taking the call, so none of the nodes' epochs ever holds.
     let (usurper, call) = (calls.clone(), uuid.clone());
     tokio::spawn(async move {
-        for epoch in 1_000.. {
+        for epoch in 1_000..=u64::MAX {
             usurper
                 .switch_api("pbx", &format!("uuid_setvar {call} fipple_epoch {epoch}000"))
                 .await

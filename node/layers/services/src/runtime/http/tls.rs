@@ -3,9 +3,9 @@
 use std::sync::{Arc, PoisonError, RwLock};
 
 use fipple_base::{Error, pem};
+use rustls::ServerConfig;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
-use rustls::{ServerConfig, crypto};
 use tokio_rustls::TlsAcceptor;
 
 /// A certificate chain and its key, as PEM text.
