@@ -6,7 +6,6 @@
     clippy::disallowed_methods,
     reason = "tests of real processes need the real machine: sockets, files, threads and the time"
 )]
-#![expect(clippy::expect_used, reason = "a test that cannot go on says why and stops")]
 
 mod audio_leg;
 mod cluster;
@@ -24,6 +23,11 @@ mod stranger;
 mod switch;
 mod trap;
 mod wait;
+
+// Only the benchmarks use these, or Cargo.toml names them for their features.
+#[cfg(feature = "rabbitmq")]
+use lapin as _;
+use {indexmap as _, regex_syntax as _, tempfile as _, tokio_rustls as _, tokio_tungstenite as _};
 
 pub use audio_leg::AudioLeg;
 pub use cluster::{TestCluster, own_address};

@@ -1,6 +1,5 @@
 //! What somebody costs a node in memory who has not shown that it belongs, whatever it does.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 #![expect(clippy::disallowed_methods, reason = "a real node on a thread of its own, and real time")]
 
 use std::alloc::{GlobalAlloc, Layout, System};

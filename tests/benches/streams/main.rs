@@ -4,8 +4,6 @@
 //!     cargo run --release -p fipple-tests -F bench --bin streams [-- STREAMS MINUTES [KEY]]
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark needs the real machine")]
-#![expect(clippy::print_stdout, reason = "what a benchmark is for")]
-#![expect(clippy::unwrap_used, reason = "a benchmark that cannot run may say so by ending")]
 
 mod echo;
 

@@ -8,8 +8,6 @@
     clippy::disallowed_methods,
     reason = "a benchmark takes the time and reads the kernel's files"
 )]
-#![expect(clippy::print_stdout, reason = "what a benchmark is for")]
-#![expect(clippy::unwrap_used, reason = "a benchmark that cannot run may say so by ending")]
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};

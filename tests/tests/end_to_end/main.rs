@@ -8,11 +8,6 @@
     clippy::disallowed_methods,
     reason = "tests of real processes need the real machine: sockets, files, threads and the time"
 )]
-#![expect(
-    clippy::expect_used,
-    clippy::unwrap_used,
-    reason = "a test that cannot go on says why and stops"
-)]
 
 mod http;
 mod market;
