@@ -60,8 +60,8 @@ impl NodeProcess {
     /// If it has not been built.
     pub fn program_named(name: &str) -> PathBuf {
         let test = std::env::current_exe().expect("a test knows where it is");
-        // Tests are in target/PROFILE/deps, other programs in target/PROFILE.
-        let folders = test.ancestors().skip(1).take(2);
+        // Tests are up to four folders below target/PROFILE, which has the other programs.
+        let folders = test.ancestors().skip(1).take(5);
         let program = folders.map(|folder| folder.join(name)).find(|program| program.exists());
         program.unwrap_or_else(|| {
             panic!("{name} is missing beside the test: run `cargo build --bin {name}` first")

@@ -49,8 +49,8 @@ pub fn path(relative: &str) -> PathBuf {
 pub fn is_live() -> bool {
     static IS_IN_TARGET: LazyLock<bool> = LazyLock::new(|| {
         let has_lock = |folder: &Path| folder.join(".cargo-lock").exists();
-        // Tests are one folder further down.
-        env::current_exe().is_ok_and(|binary| binary.ancestors().skip(1).take(2).any(has_lock))
+        // Tests are up to four folders further down, in build/PACKAGE/HASH/out.
+        env::current_exe().is_ok_and(|binary| binary.ancestors().skip(1).take(5).any(has_lock))
     });
     cfg!(debug_assertions) && *IS_IN_TARGET
 }

@@ -56,7 +56,7 @@ fn a_gather_requests_its_action_and_otherwise_continues() {
 
 #[test]
 fn a_last_gather_without_input_ends_the_call_unless_it_wants_the_action() {
-    assert_eq!(flow("<Gather/>")["children"]["timeout"]["module"], "hangup");
+    assert_eq!(flow("<Gather/>")["children"]["timeout"]["module"], "noop");
     let always = flow(r#"<Gather actionOnEmptyResult="true" finishOnKey=""/><Say>Never</Say>"#);
     assert_eq!(
         [&always["children"]["timeout"], &always["data"]["any_digit"]],

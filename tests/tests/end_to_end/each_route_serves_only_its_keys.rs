@@ -46,7 +46,8 @@ const ACTIONS: [(&str, &str, &str); 8] = [
         "fetch a recording",
         "calls",
         "GET Recordings.json, GET Recordings/{recording_sid}, \
-         GET Calls/{call_sid}/Recordings.json, GET recordings, GET recordings/{id}, \
+         GET Calls/{call_sid}/Recordings.json, GET Transcriptions/{transcription_sid}, \
+         GET recordings, GET recordings/{id}, \
          GET recordings/{id}/raw, GET users/{id}/recordings",
     ),
     ("await changes", "calls", "POST wait"),

@@ -93,7 +93,9 @@ mod tests {
                         .contains(&route.action),
                 "{path}"
             );
-            let is_recording = path.to_lowercase().contains("recordings");
+            let is_recording = ["recordings", "transcriptions"]
+                .iter()
+                .any(|word| path.to_lowercase().contains(word));
             assert_eq!(is_recording, route.action == FetchRecording, "{path}");
         }
     }
