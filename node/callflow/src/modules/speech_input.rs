@@ -89,6 +89,8 @@ pub(super) fn has_spoken(turn: &Turn<'_>, data: &Fields) -> bool {
         hints: settings.hints().chars().take(HINTS_MAX).collect(),
     };
     let Some((text, _)) = turn.look(Wanted::Transcript(input)).first() else { return false };
+    // Whisper breaks lines, and a channel variable has none.
+    let text = Vec::from_iter(text.split_whitespace()).join(" ");
     let fitting = text.char_indices().take_while(|(offset, _)| *offset < TEXT_MAX_BYTES);
     turn.report(results::SPEECH, fitting.map(|(_, letter)| letter).collect());
     true
