@@ -156,9 +156,10 @@ def test_a_screened_party_is_bridged_after_its_steps_although_nodes_die(office, 
     assert choice["Digits"] == "1" and choice["CallSid"] == screen["CallSid"]
 
 
-def test_a_screened_party_declines_and_no_other_trunk_is_tried(office, app):
+@pytest.mark.parametrize("declines", [lambda it: it.sound.press("2"), lambda it: it.hang_up()])
+def test_a_screened_party_declines_and_no_other_trunk_is_tried(office, app, declines):
     caller, called = screened(office, app, "<Hangup/>")
-    called.sound.press("2")
+    declines(called)
     assert app.gets("/after")["DialCallStatus"] == "no-answer"
     assert not caller.sound.seconds("mobile") and not office.provider.backup.received
 
@@ -184,6 +185,8 @@ def test_a_dial_is_recorded_and_only_the_dial(office, app):
     assert after["RecordingSid"] == stored["RecordingSid"] and len(after["RecordingSid"]) == 34
     assert stored["RecordingSource"] == "DialVerb" and caller.has_ended
     assert 2 <= seconds_of(app.download(stored["RecordingUrl"])) < 6
+    listed = app.client().recordings(stored["RecordingSid"]).fetch()
+    assert listed.duration == stored["RecordingDuration"] and listed.start_time < listed.date_created
 
 
 def test_a_placed_call_is_recorded_although_its_node_dies(office, app):
@@ -248,7 +251,10 @@ def test_a_message_is_kept_if_nothing_can_transcribe_it(office, app):
 
 def test_twiml_in_a_request_runs_without_its_side_features(office, app):
     twiml = '<Response><Say><prosody rate="slow">music</prosody></Say></Response>'
-    hears(place(office, app, twiml=twiml, machine_detection="Enable"), "music", 0.6)
+    more = {"status_callback": f"{app.url}/state", "status_callback_event": ["queued", "answered"]}
+    called = place(office, app, twiml=twiml, machine_detection="Enable", fallback_url=app.url, **more)
+    hears(called, "music", 0.6)
+    assert app.gets("/state")["CallStatus"] == "in-progress"
     assert "MachineDetection" in str(eventually("a notice", lambda: office.rest("GET", "notices")))
 
 

@@ -59,12 +59,12 @@ fn numbers(
     nouns: &[Element<'_>],
     context: Context<'_>,
 ) -> Result<Step, Message> {
-    let mut all = Vec::from_iter(Some(verb.text()).filter(|number| !number.is_empty()));
+    let mut all = Vec::from_iter(Some(e164(&verb.text())).filter(|number| !number.is_empty()));
     let mut screenings = Vec::new();
     let mut unreachable = Vec::new();
     for noun in nouns {
         let number = match noun.name() {
-            "Number" => Ok(noun.text()),
+            "Number" => Ok(e164(&noun.text())),
             "Sip" => sip_user(&noun.text(), context.realm),
             _ => Err(noun.unsupported()),
         };
@@ -86,7 +86,7 @@ fn numbers(
     }
     let data = json!({
         "to": all,
-        "caller_id": verb.filled("callerId"),
+        "caller_id": verb.filled("callerId").map(e164),
         "timeout": verb.number("timeout", 1..=BRIDGE_TIMEOUT_MAX_SECONDS.into()),
     });
     let add = |step: Step, (name, steps)| step.with_branch(name, steps);
@@ -104,6 +104,12 @@ fn screening(noun: &Element<'_>, context: Context<'_>) -> Result<Vec<Step>, Mess
         steps.push(request.before(Step::new("noop", json!({})), None));
     }
     Ok(steps)
+}
+
+/// Twilio reads a long number as E.164 even without its plus. The account's dial plan reads others.
+pub fn e164(number: &str) -> String {
+    let is_long = (11..=15).contains(&number.len()) && number.bytes().all(|it| it.is_ascii_digit());
+    if is_long && !number.starts_with('0') { format!("+{number}") } else { number.to_owned() }
 }
 
 /// The user in a SIP URI of the account. Any other server would bypass the outbound policy.

@@ -12,17 +12,22 @@ const ESSENTIAL: [&str; 2] = ["coach", "password"];
 
 /// Attributes of features that fipple leaves out, each with the value that asks for nothing. Any
 /// other unknown attribute is only a warning, as at Twilio.
-const SIDE_FEATURES: [(&str, &str); 10] = [
+const SIDE_FEATURES: [(&str, &str); 15] = [
     ("amdStatusCallback", ""),
     ("byoc", ""),
+    ("enhanced", "false"),
     ("eventCallbackUrl", ""),
     ("machineDetection", ""),
     ("partialResultCallback", ""),
+    ("profanityFilter", "false"),
     ("record", "do-not-record"),
     ("recordingStatusCallback", ""),
     ("referUrl", ""),
     ("sequential", "false"),
+    ("speechModel", "default"),
     ("statusCallback", ""),
+    ("statusCallbackEvent", ""),
+    ("statusCallbackMethod", "post"),
 ];
 
 /// Where each warning is, and what it says. A feature that is left out has no place.

@@ -57,7 +57,12 @@ pub(crate) fn steps(verb: &Element<'_>, context: Context<'_>) -> Result<Vec<Step
         "terminators": keys,
     });
     let mut question = Step::new("collect_dtmf", data);
-    if input != Input::Digits {
+    if input == Input::Digits {
+        // As at Twilio, these say nothing about digits.
+        for name in ["hints", "language", "speechTimeout"] {
+            verb.attribute(name);
+        }
+    } else {
         question = listening(question, verb, wait_s)
             .with("speech", if input == Input::Both { "also" } else { "only" });
     }

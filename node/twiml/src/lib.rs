@@ -20,7 +20,7 @@ mod tests;
 mod verbs;
 mod voices;
 
-pub use dial::sip_user;
+pub use dial::{e164, sip_user};
 pub use document::{Context, Translation, translate};
 pub use opening::{Opening, Recorded};
 pub use parameters::{API_VERSION, date, parameters, period, recording_path, signature};

@@ -2,6 +2,7 @@
 
 use fipple_message::Message;
 
+use crate::dial::e164;
 use crate::document::{Context, parse};
 use crate::element::{Element, Warnings};
 
@@ -73,8 +74,8 @@ fn reply(verb: &Element<'_>, context: Context<'_>) -> Reply {
     verb.parsed("method", |method| method.eq_ignore_ascii_case("post").then_some(()));
     let action = context.callback(verb, "action");
     Reply {
-        to: verb.filled("to").map(str::to_owned),
-        from: verb.filled("from").map(str::to_owned),
+        to: verb.filled("to").map(e164),
+        from: verb.filled("from").map(e164),
         body,
         status_url: context.callback(verb, "statusCallback").or(action),
     }

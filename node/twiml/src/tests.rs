@@ -131,6 +131,12 @@ fn a_side_feature_is_left_out_and_its_verb_runs() {
 }
 
 #[test]
+fn a_long_number_needs_no_plus() {
+    let numbers = ["447400123456", "4155550123", "00447400123456", "101"];
+    assert_eq!(numbers.map(e164), ["+447400123456", numbers[1], numbers[2], numbers[3]]);
+}
+
+#[test]
 fn a_text_gets_replies_in_their_order() {
     let url = Url::parse("https://app.example/sms").unwrap();
     let cookies = &Fields::new();

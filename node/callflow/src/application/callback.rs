@@ -222,8 +222,7 @@ fn recorded(
     cdr: CdrVariables<'_>,
     prefix: &str,
 ) -> impl Iterator<Item = (String, String)> + use<> {
-    let variables = cdr.0.iter().filter_map(|(name, value)| Some((&**name, value.as_str()?)));
-    let files = recordings::files(leg, variables, prefix).into_iter();
+    let files = recordings::files_in(leg, cdr, prefix).into_iter();
     files.filter(|file| file.length_ms > 0).map(|file| {
         let result = results::recording(&file.id, file.length_ms / 1_000, "");
         (file.id, result)

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub use callback::{Callback, Occasion};
 pub(crate) use parties::Parties;
-pub use recordings::recording_id;
+pub use recordings::{recording_id, recording_ms};
 pub(crate) use request::Server;
 pub use request::{ARRIVED, Report, Request, request_id, unreported};
 pub use status::Status;

@@ -1,5 +1,6 @@
 //! The files in which a leg's conversations were recorded, by its channel variables.
 
+use fipple_model::CdrVariables;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::modules::{RECORDING, RECORDING_ID};
@@ -59,6 +60,19 @@ pub(crate) fn files<'a>(
         File { number: *number, id: recording_id(leg, *number, path), length_ms }
     };
     all.iter().enumerate().map(file).collect()
+}
+
+/// The same by the CDR of a leg.
+pub(crate) fn files_in(leg: &str, cdr: CdrVariables<'_>, prefix: &str) -> Vec<File> {
+    let variables = cdr.0.iter().filter_map(|(name, value)| Some((&**name, value.as_str()?)));
+    files(leg, variables, prefix)
+}
+
+/// The length of a recording that an application has asked for. Its number is its start.
+pub fn recording_ms(cdr: CdrVariables<'_>, number: u64, path: &str) -> Option<u64> {
+    let (prefix, _) = path.rsplit_once(FOR_APPLICATION)?;
+    let file = files_in("", cdr, prefix).into_iter().find(|file| file.number == number)?;
+    Some(file.length_ms)
 }
 
 #[cfg(test)]

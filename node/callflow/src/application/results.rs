@@ -43,7 +43,10 @@ pub(super) fn fields(facts: &Facts) -> Fields {
 pub(super) fn of_dial(result: &str) -> Fields {
     let (cause, seconds, leg) = parts(result);
     let is_answered = cause == ANSWERED;
-    let status = Status::at_end(is_answered, cause).word();
+    // Somebody has hung up while they were screened, or asked for a key.
+    let has_declined = cause == "NORMAL_CLEARING";
+    let status = if has_declined { Status::NoAnswer } else { Status::at_end(is_answered, cause) };
+    let status = status.word();
     let mut all = Fields::from_iter([("Dial-Status".to_owned(), status.into())]);
     all.extend(match is_answered {
         true => [("Dial-Duration".to_owned(), Value::from(seconds))],

@@ -6,7 +6,7 @@
 
 use fipple_base::Error;
 use fipple_base::hex::from_hex;
-use fipple_callflow::application::recording_id;
+use fipple_callflow::application::{recording_id, recording_ms};
 use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, Privacy, RECORDING};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Folder, SwitchCdr};
@@ -95,7 +95,8 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
         let parties: Vec<_> = parties.split(' ').filter_map(Speaker::read).collect();
         // The switch deletes the file of a bridge that has ended before any audio.
         let file = variables.has_discarded_recording().then(|| path.to_owned());
-        let write = call(&with_extension(record), (step, path), &parties, last_ms)?;
+        let lengths = (last_ms, recording_ms(variables, step, path));
+        let write = call(&with_extension(record), (step, path), &parties, lengths)?;
         Some(Recorded { write, file, is_voicemail: false, told_ms: 0 })
     });
     messages.chain(calls).collect()
@@ -124,7 +125,7 @@ fn call(
     record: &Record,
     (step, path): (u64, &str),
     parties: &[Speaker<'_>],
-    last_ms: u64,
+    (last_ms, own_ms): (u64, Option<u64>),
 ) -> Option<Write> {
     let account = path.rsplit('/').nth(2)?;
     let mut fields = json!({
@@ -156,6 +157,9 @@ fn call(
     // Only `record_caller` names a file after its ID. The hangup has ended that recording.
     if path.contains(&id) {
         fields["duration"] = (last_ms / 1_000).into();
+    } else if let Some(own_ms) = own_ms {
+        fields["duration"] = (own_ms / 1_000).into();
+        fields["timestamp"] = (step.saturating_add(own_ms) / 1_000 + GREGORIAN_1970_S).into();
     }
     let edit = Edit::Create(fields.as_object()?.clone());
     Some(Write::new(database_of(account), id, edit))

@@ -84,7 +84,9 @@ pub(super) fn not_taken(cause: &str, party: &Message) -> Message {
 pub(super) fn stream_ends(cause: &str) -> &'static str {
     match cause {
         "NORMAL_CLEARING" => "The stream to the application ends",
-        "NETWORK_OUT_OF_ORDER" => "A node cannot reach the application",
+        "NETWORK_OUT_OF_ORDER" => {
+            "A node cannot reach the application. A private address needs `fipple account allow`"
+        }
         _ => "A node cannot relay the audio, so the switch tries another node",
     }
 }

@@ -55,12 +55,8 @@ pub enum Refused {
     Node(#[from] Error),
 }
 
-impl Refused {
-    /// Whether the recipient has replied STOP.
-    pub fn is_opted_out(&self) -> bool {
-        matches!(self, Self::Invalid(_, why) if why == OPTED_OUT)
-    }
-}
+/// Why a message has no way out.
+pub const NO_CARRIER: &str = "no carrier takes SMS to this number";
 
 fn invalid(field: &'static str, problem: &str) -> Refused {
     Refused::Invalid(field, problem.to_owned())
@@ -237,7 +233,7 @@ impl Sms {
     ) -> Result<(), Refused> {
         self.authorize(message, sender).await?;
         let carriers = self.carriers_for(&message.account, &message.to).await?;
-        let none = || invalid("to", "no carrier takes SMS to this number");
+        let none = || invalid("to", NO_CARRIER);
         let first = carriers.first().ok_or_else(none)?;
         let (seller, is_latin1) = (&first.account, first.is_latin1());
         let parts = alphabet::encode(&message.body, is_latin1).1.len();

@@ -29,7 +29,7 @@ mod routes;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-pub use accepting::{Draft, Refused};
+pub use accepting::{Draft, NO_CARRIER, Refused};
 pub use applications::Listener;
 pub(crate) use delivery_queue::Inbox;
 pub(crate) use feature::SmsFeature;
@@ -42,6 +42,7 @@ use fipple_pbx::webhook_events::Announcer;
 use fipple_store::documents::database_of;
 use futures_util::future::join;
 pub use message::Message;
+pub use opt_outs::OPTED_OUT;
 
 use crate::billing::credit::Credit;
 use crate::runtime::outbox::Outbox;

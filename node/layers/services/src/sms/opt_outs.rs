@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::Sms;
 
-pub(super) const OPTED_OUT: &str = "the recipient has replied STOP";
+pub const OPTED_OUT: &str = "the recipient has replied STOP";
 
 /// The words of 47 CFR 64.1200(a)(10) and CTIA, and the usual French and German ones.
 const STOP: [&str; 11] = [

@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_base::message::Message;
-use fipple_callflow::application::{Request, Status};
+use fipple_callflow::application::{Occasion, Request, Status};
 use fipple_callflow::engine::Fields;
 use fipple_callflow::is_dtmf;
 use fipple_model::no_fields;
@@ -14,7 +14,7 @@ use fipple_services::runtime::calls::state::{self, CallState};
 use fipple_services::runtime::calls::steering;
 use fipple_services::runtime::http::outcome::Failure;
 use fipple_twiml::{
-    API_VERSION, Context, Opening, Recorded, Translation, date, sid, sip_user, translate,
+    API_VERSION, Context, Opening, Recorded, Translation, date, e164, sid, sip_user, translate,
 };
 use serde_json::{Value, json};
 
@@ -52,10 +52,11 @@ fn left_out(form: &Form) -> Vec<(String, Message)> {
     let is_wanted = |(name, harmless): &&(&str, &str)| {
         form.all(name).any(|value| !value.eq_ignore_ascii_case(harmless))
     };
-    let warning = |(name, _): &(&str, _)| {
-        (String::new(), message!("the parameter {0} is not supported", *name))
-    };
-    SIDE_FEATURES.iter().filter(is_wanted).map(warning).collect()
+    SIDE_FEATURES.iter().filter(is_wanted).map(|(name, _)| unsupported(name)).collect()
+}
+
+fn unsupported(parameter: &str) -> (String, Message) {
+    (String::new(), message!("the parameter {0} is not supported", parameter))
 }
 
 impl Asked {
@@ -82,9 +83,11 @@ impl Asked {
             }
             return Ok(Some(Translation { first, warnings: Vec::new() }));
         }
-        twiml
-            .map(|twiml| translate(twiml, context).map_err(|why| invalid("Twiml", why)))
-            .transpose()
+        let Some(twiml) = twiml else { return Ok(None) };
+        let mut translation = translate(twiml, context).map_err(|why| invalid("Twiml", why))?;
+        // It stands in for the first request, and there is none.
+        translation.warnings.extend(form.one("FallbackUrl").map(|_| unsupported("FallbackUrl")));
+        Ok(Some(translation))
     }
 
     /// What a new call does before those steps.
@@ -147,7 +150,7 @@ pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
             return Err(wrong("fipple does not support Twilio's clients.".into()));
         }
         Some(_) => sip_user(to, &tenant.realm).map_err(|why| invalid("To", why))?,
-        None => to.to_owned(),
+        None => e164(to),
     };
     let steps = asked.steps(&tenant).await?;
     let mut opening = asked.opening(&tenant).await?;
@@ -156,6 +159,12 @@ pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
         return Err(wrong(format!("TimeLimit must be 1 to {TIME_LIMIT_MAX_S} seconds.")));
     }
     let events = form.all("StatusCallbackEvent").flat_map(str::split_whitespace);
+    let is_known = |name: &&str| Occasion::OF_STATUS.map(Occasion::word).contains(name);
+    let other = events.clone().find(|name| !is_known(name));
+    opening
+        .warnings
+        .extend(other.map(|name| unsupported(&format!("StatusCallbackEvent={name:.20}"))));
+    let events = events.filter(is_known);
     let (events, method) =
         (occasions("StatusCallbackEvent", events)?, form.method("StatusCallbackMethod")?);
     let callback = form.one("StatusCallback");
@@ -174,7 +183,7 @@ pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
     opening.warnings.extend(steps.warnings);
     let wish = Wish {
         to,
-        from: from.to_owned(),
+        from: e164(from),
         ring_seconds,
         longest_seconds,
         steps: opening.before(steps.first, context(&tenant)),

@@ -13,9 +13,9 @@ use fipple_services::runtime::calls::history::end_at;
 use fipple_services::runtime::calls::placing::call_id;
 use fipple_services::runtime::http::outcome::Failure;
 use fipple_services::runtime::http::paging::place;
-use fipple_services::sms::{Draft, Listener, Message, Refused, Sms};
+use fipple_services::sms::{Draft, Listener, Message, NO_CARRIER, OPTED_OUT, Refused, Sms};
 use fipple_store::journal::{Key, Kind, Search};
-use fipple_twiml::{API_VERSION, date, sid};
+use fipple_twiml::{API_VERSION, date, e164, sid};
 use serde_json::{Value, json};
 
 use super::errors::with_code;
@@ -61,7 +61,8 @@ fn shown(asked: &Asked, message: &Message) -> Value {
 
 fn refusal(refused: Refused) -> Failure {
     let (code, name) = match &refused {
-        _ if refused.is_opted_out() => ("21610", "To"),
+        Refused::Invalid(_, why) if why == OPTED_OUT => ("21610", "To"),
+        Refused::Invalid(_, why) if why == NO_CARRIER => ("21612", "To"),
         Refused::Invalid("to", _) => ("21211", "To"),
         Refused::Invalid("from", _) => ("21606", "From"),
         Refused::Invalid(..) => ("21617", "Body"),
@@ -86,8 +87,8 @@ pub(super) async fn create(asked: Asked) -> Result<Response, Failure> {
     let draft = Draft {
         id: call_id(&asked.state, &asked.account, key.as_ref())?.replace('-', ""),
         account: asked.account.clone(),
-        to: form.required("To", "21604")?.to_owned(),
-        from: form.required("From", "21603")?.to_owned(),
+        to: e164(form.required("To", "21604")?),
+        from: e164(form.required("From", "21603")?),
         body: form.required("Body", "21602")?.to_owned(),
         listener: status_url
             .map(|url| Listener { url: url.to_owned(), api_key_id: tenant.api_key_id }),

@@ -35,8 +35,10 @@ view! {
 }
 
 impl Stored<'_> {
-    fn date(self) -> String {
-        date(self.time_s().saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000))
+    /// The time so many seconds before its end.
+    fn date(self, seconds: u64) -> String {
+        let unix_s = self.time_s().saturating_sub(GREGORIAN_1970_S).saturating_sub(seconds);
+        date(unix_s.saturating_mul(1_000))
     }
 }
 
@@ -50,7 +52,7 @@ fn kind() -> Result<&'static Type, Failure> {
 
 fn shown(asked: &Asked, recording: &Fields) -> Value {
     let stored = Stored(recording);
-    let (time, path) = (stored.date(), recording_path(&asked.account, stored.id()));
+    let (time, path) = (stored.date(0), recording_path(&asked.account, stored.id()));
     let base_url = asked.state.service::<BaseUrl>().map(BaseUrl::now).unwrap_or_default();
     json!({
         "sid": sid::of_recording(stored.id()),
@@ -60,7 +62,7 @@ fn shown(asked: &Asked, recording: &Fields) -> Value {
         "status": if Audio(recording).hash().is_some() { "completed" } else { "processing" },
         "date_created": time,
         "date_updated": time,
-        "start_time": time,
+        "start_time": stored.date(stored.seconds().unwrap_or_default()),
         "duration": stored.seconds().map(|seconds| seconds.to_string()),
         "channels": 1,
         "media_url": format!("{base_url}{path}"),
@@ -147,8 +149,8 @@ pub(super) async fn transcript(asked: Asked) -> Result<Response, Failure> {
         "status": "completed",
         "transcription_text": text,
         "type": "fast",
-        "date_created": stored.date(),
-        "date_updated": stored.date(),
+        "date_created": stored.date(0),
+        "date_updated": stored.date(0),
         "duration": stored.seconds().map(|seconds| seconds.to_string()),
         "uri": asked.path(&format!("Transcriptions/{}.json", asked.sid)),
     });
