@@ -106,6 +106,10 @@ def pairs():
     # A pickup across switches is recorded once.
     found.append("odd-remote quirks-5763 dial:secretary blind:pickup")
     found.append("odd-remote dial:phone blind:pickup rest:wrong")
+    # A phone that chooses Opus keeps its DTMF, and one that resumes without SDP its codec.
+    found += ["quirks-3702 quick:menu", "quirks-4657 dial:mobile attended:phone blind:conference"]
+    # An agent at another switch sees who has clicked.
+    found.append("even-remote click:queue")
     # The queue's switch is not that of the transferor.
     found.append("remote-2 in:phone early:callback")
     # A contact's name stays with a callback, and does not follow a redirect at another switch.

@@ -124,7 +124,10 @@ function Agents.caller_id(caller)
   if number ~= get(caller, "fipple_party_number") then
     return name ~= "" and name or number, number
   end
-  return get(caller, "fipple_queue_caller_name"), get(caller, "fipple_queue_caller_number")
+  -- A click-to-call's loopback knows only the number that it has dialed.
+  local shown, phone = get(caller, "fipple_queue_caller_name"), Common.beyond_loopback(caller)
+  local known = phone ~= caller and shown == number and get(phone, "fipple_party_name") or ""
+  return known ~= "" and known or shown, get(caller, "fipple_queue_caller_number")
 end
 
 -- The UUID of the first leg of a caller's call.

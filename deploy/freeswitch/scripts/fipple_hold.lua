@@ -33,7 +33,8 @@ local SECOND_OFFER_MS = 100
 -- A peer that never accepts the switch's offer must not be flooded.
 local REINVITES_MAX = 20
 
-local WIDEBAND = { g722 = true, opus = true }
+-- What each codec costs to transcode, in rank. G.711 costs least.
+local COSTS = { g722 = 1, opus = 2 }
 
 -- While the switch's direction is one of these, it sends no audio.
 local MUTE = { recvonly = true, inactive = true }
@@ -87,9 +88,9 @@ local function watch_negotiation()
 end
 
 ---@param codec string such as PCMU@8000h@20i@1c
----@return boolean
-local function is_wideband(codec)
-  return WIDEBAND[codec:match("^%w*"):lower()] == true
+---@return integer
+local function cost_of(codec)
+  return COSTS[codec:match("^%w*"):lower()] or 0
 end
 
 local function prepare()
@@ -117,7 +118,7 @@ local function prepare()
   if holds_itself then
     -- A wideband codec is for an offer that has no other.
     others = others:gsub("OPUS[^,]*,", ""):gsub("G722,", "") .. "," .. others
-    set(leg, "fipple_narrowband", is_wideband(codec) and "" or last_ack() .. ":" .. codec)
+    set(leg, "fipple_narrowband", last_ack() .. ":" .. codec)
     set(leg, "rtp_disable_hold", "true")
     set(leg, "sip_unhold_nosdp", "true")
     set(leg, "media_timeout_audio", tostring(HOLD_TIMEOUT_MS))
@@ -287,7 +288,7 @@ end
 ---@return string?
 local function abandoned_codec()
   local ack, codec = get(leg, "fipple_narrowband"):match("^(%d+):(.+)")
-  return codec and is_wideband(get(leg, "rtp_last_audio_codec_string"))
+  return codec and cost_of(get(leg, "rtp_last_audio_codec_string")) > cost_of(codec)
     and ack ~= last_ack() and codec or nil
 end
 

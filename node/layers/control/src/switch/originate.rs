@@ -20,6 +20,9 @@ const LOOPBACK_VARIABLES: &str = "media_mix_inbound_outbound_codecs=true,\
      loopback_export='fipple_account\\,fipple_device\\,export_vars\\,\
      media_mix_inbound_outbound_codecs'";
 
+/// Without it, the switch would get no DTMF from a phone that chooses Opus.
+const PHONE_OFFER: &str = "execute_on_originate_fipple_offer='lua fipple_offer.lua phone'";
+
 /// How long an `originate` may ring, in seconds, where the command does not say: FreeSWITCH's own
 /// default.
 pub const ORIGINATE_TIMEOUT_SECONDS: u32 = 60;
@@ -110,6 +113,8 @@ fn phone_variables(dials: &PhoneDials, endpoint: &str) -> Result<Vec<Inert>, Ref
         // The call to the first party belongs to the account, too. Without its own codecs, that
         // party would be offered only the one between the two legs, which no phone has.
         variables.push(LOOPBACK_VARIABLES.into());
+    } else if endpoint.starts_with("user/") {
+        variables.push(PHONE_OFFER.into());
     }
     Ok(variables)
 }
