@@ -4,6 +4,7 @@
 #[cfg(feature = "server")]
 pub mod calls;
 mod cdrs;
+#[cfg(feature = "server")]
 mod counts;
 mod feature;
 #[cfg(feature = "server")]
