@@ -59,17 +59,22 @@ export function stateOf(call) {
 /** What a number has in common with and without its country code. @param {string} number */
 export const lastDigits = (number) => number.replace(/[ ()/-]/g, "").slice(-8);
 
+/** @param {Leg} caller */
+const isOutside = (caller) => !caller.device_id;
+
 /**
  * Missed calls from callers with whom nobody has spoken since. By default, outside ones.
  * @param {Call[]} calls The latest first. @param {(caller: Leg) => boolean} [counts]
  * @returns {Call[]}
  */
-export function notCalledBack(calls, counts = (caller) => !caller.device_id) {
+export function notCalledBack(calls, counts = isOutside) {
+  const isOffice = counts === isOutside;
   const digits = (/** @type {Leg} */ leg) => lastDigits(leg.number);
   const [settled, waiting] = [new Set(), []];
   for (const call of calls) {
     const [caller] = call.legs;
-    const isMissed = call.result === "missed";
+    // Somebody who was lost in a transfer is waiting too.
+    const isMissed = call.result === "missed" || (isOffice && call.missed_by?.length > 0);
     if (isMissed && counts(caller) && !settled.has(digits(caller))) waiting.push(call);
     if (isMissed) settled.add(digits(caller));
     else if (answeredLegs(call).length) call.legs.forEach((leg) => settled.add(digits(leg)));

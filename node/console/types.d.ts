@@ -181,6 +181,7 @@ interface Call {
   /** How it counts in its list. Null while it is up. */
   result: "answered" | "missed" | "not_answered" | "callback" | "blocked" | null;
   /** By the ID of the user. */
+  missed_by: string[];
   user_outcomes: Record<string, string>;
   talk_ms: number;
   legs: Leg[];

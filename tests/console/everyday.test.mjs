@@ -142,12 +142,19 @@ browserTest("an office's first month", async ({ lab, open, step }) => {
 
   await step("a preview names the rows that will be refused", async () => {
     await go("/people/import");
-    const text = "Name,Extension,Team\nAl Ox,170,A\nBo Ox,170,B\nCy Ox,112,C\n";
+    const known = (await ask("GET", `people/${ute.id}`)).name;
+    const text = `Name,Extension,Team\nAl Ox,170,A\nBo Ox,170,B\nCy Ox,112,C\n${known},,D\n`;
     const file = { name: "staff.csv", mimeType: "text/plain", buffer: Buffer.from(text) };
     await page.locator("#field-csv").setInputFiles(file);
     await press(page, "Show how it is read");
-    for (const text of ["People: 1 of 3", /Row 3: .*170 belongs to Al Ox/, "Row 4:", '"Team" is not'])
+    for (const text of [
+      "People: 1 of 3",
+      /Row 3: .*170 belongs to Al Ox/,
+      "Row 4:",
+      '"Team" is not',
+    ])
       await sees(page, text);
+    await sees(page, `Skipped, because they exist already: ${known}.`);
     await audit(page);
   });
 

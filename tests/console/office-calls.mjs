@@ -62,6 +62,16 @@ export async function callEveryPart({ step: part, page, real: { peers }, node })
     assert.match(await readFile(await (await saved).path(), "utf8"), /\nSupport.2.1.1.0./);
   });
 
+  await step("a search offers a person's own calls", async () => {
+    await visit(page, "Calls");
+    await page.getByRole("searchbox", { name: "Name or number" }).fill("Jan");
+    const totals = page.waitForResponse(/calls\/totals\?user=/);
+    await press(page, "Only Jan Weber");
+    assert.ok((await (await totals).json()).data.missed > 0);
+    await audit(page);
+    await visit(page, "Queue reports");
+  });
+
   await step("key 3 is recorded", async () => {
     const customer = await customerPresses("3");
     await peers("talk", customer, await peers("gets_call", "101"));

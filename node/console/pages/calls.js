@@ -2,6 +2,7 @@
 import { exchange } from "../api.js";
 import { calledOf, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
+import { titleOf } from "../documents.js";
 import { download } from "../download.js";
 import { soundOfRecording, useLiveCalls, useMessages, usePastCalls } from "../lists.js";
 import { Refused, useAction } from "../parts/form.js";
@@ -20,6 +21,9 @@ import { CallPanel } from "./call.js";
 /** How many players are drawn at first, and with each click for more. */
 const SOUNDS_SHOWN = 50;
 
+/** As many people as fit beside each other. */
+const PEOPLE_SHOWN = 3;
+
 /** @param {{ id?: string }} properties */
 export function Calls({ id }) {
   const { calls: live, hasGaps } = useLiveCalls();
@@ -37,7 +41,14 @@ export function Calls({ id }) {
       <input type="date" min=${name === "to" ? days.from : undefined} max="9999-12-31"
         onChange=${({ target }) => setDays({ ...days, [name]: target.value })} />
     </label>`;
-  const query = `text=${encodeURIComponent(text)}&missed=${tab === "missed"}${period}`;
+  // A search finds every call that involves a name. A person's list has their own outcomes.
+  const [person, setPerson] = useState();
+  const whose = person ? `user=${person.id}` : `text=${encodeURIComponent(text)}`;
+  const query = `${whose}&missed=${tab === "missed"}${period}`;
+  const search = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+    setTyped(target.value);
+    setPerson(undefined);
+  };
   const tabs = { all: t`All`, missed: t`Missed`, messages: t`Voicemail` };
   if (isAdmin()) tabs.recordings = t`Recordings`;
   const List = { messages: Messages, recordings: Recordings }[tab] ?? Past;
@@ -59,8 +70,9 @@ export function Calls({ id }) {
             <button aria-pressed=${tab === name} onClick=${() => setTab(name)}>${label}</button>`,
           )}
           <input type="search" placeholder=${t`Name or number`} aria-label=${t`Name or number`}
-            onInput=${(event) => setTyped(event.target.value)} />
+            onInput=${search} />
         </div>
+        ${List === Past && html`<${People} text=${text} chosen=${person} choose=${setPerson} />`}
         <div class="period" hidden=${tab === "messages"}>
           ${dayField("from", t`First day`)}${dayField("to", t`Last day`)}
         </div>
@@ -74,6 +86,25 @@ export function Calls({ id }) {
         <${CallPanel} key=${id} id=${id} live=${live.find((one) => one.id === id)} />`
       }
     </div>`;
+}
+
+/**
+ * Offers the lists of the people whom a search finds.
+ * @param {{ text: string, chosen?: Doc, choose: (person?: Doc) => void }} properties
+ */
+function People({ text, chosen, choose }) {
+  const path = `people?text=${encodeURIComponent(text)}&page_size=${PEOPLE_SHOWN}`;
+  /** @type {Doc[]} */
+  const found = useData(isAdmin() && text && below(path)) ?? [];
+  const button = (/** @type {Doc} */ person) => {
+    const isChosen = person.id === chosen?.id;
+    return html`
+      <button key=${person.id} aria-pressed=${isChosen}
+        onClick=${() => choose(isChosen ? undefined : person)}>
+        ${t`Only ${titleOf(person)}`}
+      </button>`;
+  };
+  return found.length > 0 && html`<div class="filter">${found.map(button)}</div>`;
 }
 
 /** Exports the calls that the list has. @param {{ query: string }} properties */
@@ -177,11 +208,12 @@ function Totals({ query }) {
 }
 
 /** An icon and a text. @param {Call} call */
-function resultOf({ result, outcome, talk_ms, legs }) {
+function resultOf({ result, outcome, talk_ms, legs, missed_by }) {
   const [caller] = legs;
   if (legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
   if (legs.some((leg) => leg.sound === "no_audio")) return ["missed", t`no audio`];
   if (outcome === "voicemail") return ["voicemail", t`left a message`];
+  if (result === "answered" && missed_by?.length) return ["missed", t`Transfer not answered`];
   const cause = { busy: t`Busy`, no_answer: t`No answer` }[caller.disposition];
   return {
     answered: ["call", span(talk_ms || caller.ended_at_ms - caller.started_at_ms)],

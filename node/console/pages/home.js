@@ -151,9 +151,11 @@ function Today() {
 }
 
 function Missed() {
+  const { data: latest, refusal } = usePastCalls("page_size=100");
   /** @type {Call[]} */
-  const latest = usePastCalls("page_size=100").data ?? [];
-  const today = latest.filter((call) => isToday(call.legs[0].started_at_ms));
+  const today = (latest ?? []).filter((/** @type {Call} */ call) =>
+    isToday(call.legs[0].started_at_ms),
+  );
   const waiting = notCalledBack([...(useLiveCalls().calls ?? []), ...today]);
   return html`
     <section class="card">
@@ -164,7 +166,8 @@ function Missed() {
           <${CallLink} key=${call.id} call=${call} tone="bad"
             time=${clock(call.legs[0].started_at_ms)} />`,
         )}
-        ${!waiting.length && html`<li class="none">${t`No missed calls.`}</li>`}
+        ${!latest && html`<li class="none"><${Waiting} refusal=${refusal} /></li>`}
+        ${latest && !waiting.length && html`<li class="none">${t`No missed calls.`}</li>`}
         ${
           waiting.length > ROWS &&
           html`

@@ -26,6 +26,7 @@ export function PeopleImport() {
 function Choice({ started }) {
   return html`
     <${ListImport} collection="people" accept=${SPREADSHEETS} Preview=${Preview}
+      parameters=${{ if_missing: "true" }}
       done=${(/** @type {Doc} */ { task_id }) => started(task_id)}>
       <p>${t`Choose a CSV or XLSX file, or an export of FreePBX, FusionPBX, 3CX, Wazo or Microsoft
         365. Only the name is needed. Everybody gets an extension, a phone and a mailbox.`}</p>
@@ -34,7 +35,7 @@ function Choice({ started }) {
 }
 
 /** @param {Doc} found */
-function Preview({ people, extensions = [], refused = [] }) {
+function Preview({ people, extensions = [], refused = [], existing_names = [] }) {
   const added = extensions.filter((/** @type {Doc} */ one) => !one.is_refused);
   /** @param {Doc} one */
   const row = (one) => [one.name, one.is_assigned ? t`${one.extension} (new)` : one.extension];
@@ -45,6 +46,11 @@ function Preview({ people, extensions = [], refused = [] }) {
   return html`
     <p role="status"><strong>${t`People: ${count}`}</strong></p>
     <${Table} label=${t`People`} headings=${[t`Name`, t`Extension`]} rows=${added.map(row)} />
+    ${
+      existing_names.length > 0 &&
+      html`<p>${t`Skipped, because they exist already: ${existing_names.join(", ")}. For somebody
+        else of the same name, give an extension.`}</p>`
+    }
     ${
       refused.length > 0 &&
       html`<div class="refused"><ul class="bullets">${refused.map(item)}</ul></div>`

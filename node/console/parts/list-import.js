@@ -7,15 +7,20 @@ import { Field, Form, Refused, useAction } from "./form.js";
 import { IMPORT_S, Layout, NO_CHOICES, queryOf, withLabels } from "./layout.js";
 
 /**
- * `Preview` gets the response to a preview, and `done` that to the import.
- * @param {{ collection: string, accept: string, Preview: (found: Doc) => View,
+ * `Preview` gets the response to a preview, and `done` that to the import. Both requests have
+ * the `parameters`.
+ * @param {{ collection: string, accept: string, parameters?: Doc, Preview: (found: Doc) => View,
  *   done: (result: Doc) => unknown, children: View }} properties
  */
-export function ListImport({ collection, accept, Preview, done, children }) {
+export function ListImport({ collection, accept, parameters, Preview, done, children }) {
   const [[read, setRead], { run, refusal, isBusy }] = [useState(), useAction()];
   /** @param {File} file @param {Doc} choices @param {boolean} isPreview */
   const send = (file, choices, isPreview) => {
-    const query = new URLSearchParams({ ...queryOf(choices), preview: `${isPreview}` });
+    const query = new URLSearchParams({
+      ...queryOf(choices),
+      ...parameters,
+      preview: `${isPreview}`,
+    });
     const body = new Blob([file], { type: "application/octet-stream" });
     return ask("POST", below(`${collection}/raw?${query}`), body, IMPORT_S);
   };
@@ -24,6 +29,7 @@ export function ListImport({ collection, accept, Preview, done, children }) {
     setRead({ file, choices, ...(await send(file, choices, true)) });
   const start = async () => done(await send(read.file, read.choices, false));
   const problem = read?.layout.problem;
+  const cannotStart = Boolean(problem || isBusy) || read?.people === 0;
   return html`
     ${children}
     <div onInput=${() => setRead(undefined)}>
@@ -41,7 +47,7 @@ export function ListImport({ collection, accept, Preview, done, children }) {
       <${Refused} refusal=${refusal} />
       ${isBusy && html`<progress aria-label=${t`Reading the file…`} />`}
       <div class="buttons">
-        <button class="main" disabled=${Boolean(problem || isBusy)} onClick=${() => run(start)}>
+        <button class="main" disabled=${cannotStart} onClick=${() => run(start)}>
           ${t`Import`}
         </button>
       </div>

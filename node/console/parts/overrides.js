@@ -10,7 +10,7 @@ import { Refused, useAction } from "./form.js";
 
 /**
  * @typedef {{ id: string, name: string, is_on: boolean, until_ms: number | null,
- *   may_switch: boolean }} NightService
+ *   is_unused: boolean, may_switch: boolean }} NightService
  * @typedef {{ number: string, phone: string, until_ms: number }} CallbackWindow
  */
 
@@ -30,8 +30,10 @@ export const callbackText = ({ number, phone, until_ms }) =>
     emergency call.`;
 
 /** @param {NightService} night */
-const nightText = ({ name, until_ms }) =>
-  until_ms ? t`${name} is on until ${timeText(until_ms)}.` : t`${name} is on.`;
+function nightText({ name, until_ms, is_unused }) {
+  if (is_unused) return t`${name} is on, but no number uses it. Add a time condition to a number.`;
+  return until_ms ? t`${name} is on until ${timeText(until_ms)}.` : t`${name} is on.`;
+}
 
 /** Says what applies now. With `isSwitchboard`, night service can also be switched on here. */
 export function Overrides(/** @type {{ isSwitchboard?: boolean }} */ { isSwitchboard }) {

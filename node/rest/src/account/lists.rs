@@ -53,6 +53,9 @@ pub struct PeopleImport {
     /// How many more it has that `if_missing` leaves out, because they exist.
     #[serde(default)]
     pub existing: usize,
+    /// Their names.
+    #[serde(default)]
+    pub existing_names: Vec<String>,
     /// The extension that each of them gets.
     #[serde(default)]
     pub extensions: Vec<ImportedExtension>,

@@ -34,6 +34,8 @@ pub struct NightService {
     pub name: String,
     /// Whether it applies now.
     pub is_on: bool,
+    /// Whether it applies, but nothing refers to it.
+    pub is_unused: bool,
     /// When it switches itself off, in Unix milliseconds.
     pub until_ms: Option<u64>,
     /// Whether the caller may switch it.

@@ -96,17 +96,17 @@ impl Add {
     }
 }
 
-/// Gives the account at this path a DID, unless it has that.
+/// Gives the account at this path a DID, unless it has that. Returns its path.
 pub(in crate::cli) async fn add_did(
     client: &Client,
     account: &str,
     did: &str,
-) -> Result<(), Error> {
+) -> Result<String, Error> {
     let path = format!("{account}/phone_numbers/{}", segment(did));
     if client.get(&path).await.is_err() {
         client.put(&path, json!({})).await?;
     }
-    Ok(())
+    Ok(path)
 }
 
 pub(crate) async fn run(

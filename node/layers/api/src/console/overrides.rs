@@ -46,7 +46,10 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
         }
         let is_on = rule_applies(&fields, |_| None, now_ms, &zone);
         let until_s = rule.forced_until().filter(|_| is_on);
+        let place = Place { account: request.account(), kind, id: &id };
+        let is_unused = is_on && accounts.used_by(place).await?.is_empty();
         overrides.night_services.push(NightService {
+            is_unused,
             id,
             name: Document(&fields).name().to_owned(),
             is_on,

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
+use fipple_model::{Callflow, Summary};
 use serde_json::json;
 
 use super::script::Pivot;
@@ -83,4 +84,18 @@ async fn create(
         json!({ "name": format!("Application at {did}"), "numbers": [did], "flow": flow });
     let created = client.put(&format!("{account}/callflows"), callflow).await.map_err(refused)?;
     Ok(format!("{account}/callflows/{}", parse::<Created>(created)?.id))
+}
+
+/// An office's own trunk delivers any DID that has a callflow. The demo's customers come through no
+/// trunk, so such a number is assigned to the office. Returns its path.
+pub(super) async fn deliver(
+    client: &Client,
+    account: &str,
+    did: &str,
+) -> Result<Option<String>, Error> {
+    let callflows = client.get(&format!("{account}/callflows?paginate=false")).await?;
+    if !did.starts_with('+') || !Summary::all(&callflows).any(|it| Callflow(it.0).has_number(did)) {
+        return Ok(None);
+    }
+    add_did(client, account, did).await.map(Some)
 }

@@ -15,6 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::agent::{Agent, transcript};
+use super::numbers;
 use super::script::{Action, Response, Role, Script, Transcriber};
 use super::stage::Stage;
 use super::transcript::{Kind, Line, Outcome, Report, lines_of};
@@ -151,7 +152,13 @@ impl Party<'_> {
             return Err(failed("--kill needs a demo with at least two nodes"));
         }
         match role {
-            Role::Caller { from, to } => self.call(from, to).await,
+            Role::Caller { from, to } => {
+                let client = self.stage.client()?.with_timeout(DEMO_START_TIMEOUT);
+                if let Some(did) = numbers::deliver(&client, &self.account(), &to).await? {
+                    replicate(&self.stage.nodes, &did).await?;
+                }
+                self.call(from, to).await
+            }
             Role::Tester { from, to, pivot } => {
                 let client = self.stage.client()?.with_timeout(DEMO_START_TIMEOUT);
                 let mut numbers = self.stage.numbers.lock().await;

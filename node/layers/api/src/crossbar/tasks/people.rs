@@ -110,10 +110,11 @@ pub(super) async fn read(
     let shown = PeopleImport { layout, ..PeopleImport::default() };
     Ok(match read {
         Ok(List { mut entries, mut notes }) => {
-            let listed = entries.len();
-            if request.is_on("if_missing")? {
-                keep_missing(request, &mut entries).await?;
-            }
+            let existing_names = match request.is_on("if_missing")? {
+                true => keep_missing(request, &mut entries).await?,
+                false => Vec::new(),
+            };
+            let existing = existing_names.len();
             let extensions = extensions(request, &entries).await?;
             let count = extensions.iter().filter(|it| it.is_assigned).count();
             notes.extend((count > 0).then(|| {
@@ -122,7 +123,7 @@ pub(super) async fn read(
             let notes = notes.into_iter().map(|note| note.into_part(&mut codes)).collect();
             let people = entries.len();
             let value =
-                PeopleImport { people, existing: listed - people, extensions, notes, ..shown };
+                PeopleImport { people, existing, existing_names, extensions, notes, ..shown };
             (Coded { value, codes }, Ok(entries))
         }
         Err(why) => (Coded { value: shown, codes }, Err(invalid("csv", why))),
@@ -134,8 +135,12 @@ fn name_in(entry: &Entry) -> String {
     full_name(part("first name"), part("last name"))
 }
 
-/// Drops the entries of people that the account has.
-async fn keep_missing(request: &AccountRequest, entries: &mut Vec<Entry>) -> Result<(), Failure> {
+/// Drops the entries of people that the account has, and returns their names.
+async fn keep_missing(
+    request: &AccountRequest,
+    entries: &mut Vec<Entry>,
+) -> Result<Vec<String>, Failure> {
+    let mut dropped = Vec::new();
     let mut people =
         request.state.accounts.roster(request.account(), BTreeSet::new()).await?.people();
     // Each person stands for one entry, so the second of two namesakes is still added. Entries with
@@ -148,10 +153,13 @@ async fn keep_missing(request: &AccountRequest, entries: &mut Vec<Entry>) -> Res
             }
             let name = name_in(entry);
             let found = people.iter().position(|person| is_duplicate(person, &name, extension));
-            found.map(|position| people.swap_remove(position)).is_none()
+            let Some(position) = found else { return true };
+            people.swap_remove(position);
+            dropped.push(name);
+            false
         });
     }
-    Ok(())
+    Ok(dropped)
 }
 
 /// What nobody gets without asking for it.
