@@ -17,7 +17,6 @@ from rig.peer import RINGS, answers, refuses
 from rig.tenant import CUSTOMER, MOBILE, step, texts
 from rig.waiting import wait_for
 
-
 # Requests
 
 

@@ -186,7 +186,9 @@ def test_a_dial_is_recorded_and_only_the_dial(office, app):
     assert stored["RecordingSource"] == "DialVerb" and caller.has_ended
     assert 2 <= seconds_of(app.download(stored["RecordingUrl"])) < 6
     listed = app.client().recordings(stored["RecordingSid"]).fetch()
-    assert listed.duration == stored["RecordingDuration"] and listed.start_time < listed.date_created
+    assert (
+        listed.duration == stored["RecordingDuration"] and listed.start_time < listed.date_created
+    )
 
 
 def test_a_placed_call_is_recorded_although_its_node_dies(office, app):
@@ -252,7 +254,9 @@ def test_a_message_is_kept_if_nothing_can_transcribe_it(office, app):
 def test_twiml_in_a_request_runs_without_its_side_features(office, app):
     twiml = '<Response><Say><prosody rate="slow">music</prosody></Say></Response>'
     more = {"status_callback": f"{app.url}/state", "status_callback_event": ["queued", "answered"]}
-    called = place(office, app, twiml=twiml, machine_detection="Enable", fallback_url=app.url, **more)
+    called = place(
+        office, app, twiml=twiml, machine_detection="Enable", fallback_url=app.url, **more
+    )
     hears(called, "music", 0.6)
     assert app.gets("/state")["CallStatus"] == "in-progress"
     assert "MachineDetection" in str(eventually("a notice", lambda: office.rest("GET", "notices")))

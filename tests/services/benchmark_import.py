@@ -1,4 +1,4 @@
-"""Prints how long imports of rate decks take, and the node's peak memory. Name this file to run it."""
+"""Prints the time and the peak memory that imports of rate decks take. Name this file to run it."""
 
 import time
 from pathlib import Path

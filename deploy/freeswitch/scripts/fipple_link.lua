@@ -13,8 +13,8 @@ local FROM_DIRECTORY = {
 -- The header with which a switch tells the next one that it records the conversation.
 local RECORDED = "sip_info_h_X-fipple-recorded"
 
--- The header that goes the other way, to a switch that has picked up such a conversation. It has the
--- UUID of the leg that is recorded.
+-- The header that goes the other way, to a switch that has picked up such a conversation. It has
+-- the UUID of the leg that is recorded.
 local RECORDED_BEYOND = "sip_info_h_X-fipple-recorded-beyond"
 
 local api = freeswitch.API()

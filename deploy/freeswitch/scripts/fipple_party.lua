@@ -108,7 +108,8 @@ if argv[1] == "version" then
 elseif argv[1] == "show" then
   show(argv[2])
 elseif argv[1] == "bridged" then
-  if Common.variable("fipple_consultation") ~= "" and Common.script("fipple_home.lua").requeue() then
+  local is_consulted = Common.variable("fipple_consultation") ~= ""
+  if is_consulted and Common.script("fipple_home.lua").requeue() then
     return
   end
   -- The other leg's profile may be swapped now too.

@@ -74,7 +74,12 @@ export function Home() {
       }
       <div class="columns"><${Now} states=${states && [...states.values()]} /><${Missed} /></div>
       <${Today} />
-      ${showsMachines && members && switches && html`<${Machines} members=${members} switches=${switches} />`}
+      ${
+        showsMachines &&
+        members &&
+        switches &&
+        html`<${Machines} members=${members} switches=${switches} />`
+      }
     </div>`;
 }
 

@@ -41,7 +41,8 @@ function Consequences({ person }) {
     const title = titleOf(mention);
     if (mention.sends_email) return t`${email} no longer gets emails from ${title}.`;
     if (mention.needs_attention && mention.collection === "users") {
-      return html`<strong>${t`${mention.name} forwards calls to them. That is switched off.`}</strong>`;
+      const warning = t`${mention.name} forwards calls to them. That is switched off.`;
+      return html`<strong>${warning}</strong>`;
     }
     if (mention.needs_attention) {
       return html`<strong>${t`Somebody else has to take over ${title}.`}</strong>`;

@@ -162,8 +162,8 @@ function PersonForm({ person, save, beside }) {
       }
       <${Field} name="role" label=${t`Role`} options=${roles} initial=${person?.role}
         hint=${t`Employees see their own calls. Receptionists and supervisors see all, but nobody
-          else’s voicemail. Receptionists also edit contacts, block callers and switch night service.
-          Supervisors run the queues.`} />
+          else’s voicemail. Receptionists also edit contacts, block callers and switch night
+          service. Supervisors run the queues.`} />
       <${Field} name="is_admin" type="checkbox" initial=${person?.is_admin}
         label=${t`May change everything in this office`} />
     </${Form}>`;

@@ -26,8 +26,10 @@ export function useSettled(typed) {
 }
 
 /** @param {Source} source @param {Record<string, string>} parameters */
-const pathWith = ({ path, sort = "name" }, parameters) =>
-  `${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({ sort_by: sort, ...parameters })}`;
+function pathWith({ path, sort = "name" }, parameters) {
+  const query = new URLSearchParams({ sort_by: sort, ...parameters });
+  return `${path}${path.includes("?") ? "&" : "?"}${query}`;
+}
 
 /** The answer with a list's first rows. @param {Source | undefined} source */
 export const useFirstPage = (source) =>

@@ -101,7 +101,7 @@ function useObjects({ path, collection, Content }, text) {
 }
 
 /**
- * `pages` must stay the same while this is in use. Only the node can search all contacts for `text`.
+ * `pages` must stay the same while this is in use. Only the node can search all contacts.
  * @param {Page[]} pages @param {string} text @returns {Result[]}
  */
 export function useEntries(pages, text) {

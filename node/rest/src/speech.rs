@@ -60,4 +60,7 @@ pub struct SpeechTestResult {
 }
 
 #[cfg(test)]
-fipple_schemas::generate!("speech", writes: [SpeechPreview, SpeechStatus, SpeechTestResult, SpeechTranscript]);
+fipple_schemas::generate!(
+    "speech",
+    writes: [SpeechPreview, SpeechStatus, SpeechTestResult, SpeechTranscript]
+);

@@ -278,7 +278,10 @@ proptest! {
     fn damaged_or_repeated_markup_is_read_without_a_panic(
         verbs in prop::collection::vec(markup(), 1..4),
         times in 1..300_usize,
-        damage in prop::collection::vec((any::<prop::sample::Index>(), "[<>&;\"'=/!?#\\[\\]a]{0,3}"), 0..3),
+        damage in prop::collection::vec(
+            (any::<prop::sample::Index>(), "[<>&;\"'=/!?#\\[\\]a]{0,3}"),
+            0..3,
+        ),
     ) {
         let mut letters = Vec::from_iter(verbs.concat().repeat(times).chars().take(64 * 1024));
         for (place, text) in damage {

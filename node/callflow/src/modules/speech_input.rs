@@ -1,5 +1,5 @@
-//! Lets a caller answer `collect_dtmf` in words. `fipple_speech.lua` records them, and the account's
-//! transcription service reads them.
+//! Lets a caller answer `collect_dtmf` in words. `fipple_speech.lua` records them, and the
+//! account's transcription service reads them.
 
 use fipple_model::{Fields, view, words};
 

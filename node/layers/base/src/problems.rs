@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::message;
@@ -57,13 +58,19 @@ impl Problems {
 
     /// All errors in one sentence.
     pub(crate) fn message(&self) -> Message {
+        #[derive(Default, Deserialize)]
+        struct Wording<'a> {
+            message: &'a str,
+            holder: Option<&'a str>,
+        }
         let rules = self.0.iter().flat_map(|(path, rules)| {
             rules.as_object().into_iter().flatten().map(move |(_, problem)| (path, problem))
         });
         let mut all = Message::default();
         for (place, (path, problem)) in rules.enumerate() {
-            let mut why = Message::from(problem["message"].as_str().unwrap_or_default());
-            if let Some(holder) = problem["holder"].as_str() {
+            let Wording { message, holder } = Wording::deserialize(problem).unwrap_or_default();
+            let mut why = Message::from(message);
+            if let Some(holder) = holder {
                 why = message!("{0} by the document {1}", why, holder);
             }
             let one = message!("{0}: {1}", Message::plain(path), why);

@@ -84,4 +84,8 @@ pub struct Holiday {
 }
 
 #[cfg(test)]
-fipple_schemas::generate!("hours", writes: [Holiday, Hours<'_>, Overrides, Region], reads: [NightSwitch]);
+fipple_schemas::generate!(
+    "hours",
+    writes: [Holiday, Hours<'_>, Overrides, Region],
+    reads: [NightSwitch]
+);

@@ -117,20 +117,22 @@ struct Event {
 
 impl Event {
     fn read(line: &str) -> Option<Self> {
-        let event: Value = serde_json::from_str(line).ok()?;
-        let text = |name: &str| event[name].as_str().unwrap_or_default();
-        let name = text("event");
+        #[derive(Deserialize)]
+        struct Heading {
+            id: Option<String>,
+            event: Option<String>,
+            account_id: Option<String>,
+            call_id: Option<String>,
+        }
+        let Heading { id, event, account_id, call_id } = serde_json::from_str(line).ok()?;
+        let [id, name, account, call] =
+            [id, event, account_id, call_id].map(Option::unwrap_or_default);
         // As in Kazoo, whose programs subscribe to `call.CHANNEL_ANSWER.*`.
-        let routing_key = match text("call_id") {
-            "" => format!("{name}.{}", text("account_id")),
+        let routing_key = match call.as_str() {
+            "" => format!("{name}.{account}"),
             call => format!("call.{}.{call}", name.to_ascii_uppercase()),
         };
-        Some(Self {
-            id: text("id").to_owned(),
-            routing_key,
-            text: line.to_owned(),
-            heard_at: Instant::now(),
-        })
+        Some(Self { id, routing_key, text: line.to_owned(), heard_at: Instant::now() })
     }
 }
 

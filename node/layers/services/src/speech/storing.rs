@@ -27,8 +27,8 @@ use super::service::Service;
 /// An editor saves several documents in a row.
 const SETTLING: Duration = Duration::from_millis(300);
 
-/// An import changes an account for minutes. After each survey, changes wait this many times as long
-/// as it took, so that surveys cost a large account no greater share than a small one.
+/// An import changes an account for minutes. After each survey, changes wait this many times as
+/// long as it took, so that surveys cost a large account no greater share than a small one.
 const REST_FACTOR: u32 = 20;
 const REST_MAX: Duration = Duration::from_secs(30);
 

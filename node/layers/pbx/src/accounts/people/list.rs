@@ -110,7 +110,7 @@ struct Reader {
     candidates: Vec<Candidate>,
     /// The questions about those of earlier sheets.
     doubts: Vec<Message>,
-    /// The places and names of the columns that the user has not ruled out, until they have a value.
+    /// The places and names of the columns that are not ruled out, until they have a value.
     watched: Vec<(usize, String)>,
 }
 

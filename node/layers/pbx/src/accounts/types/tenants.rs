@@ -143,7 +143,7 @@ static ACCOUNT_FIELDS: [Field; 32] = [
             flag(
                 "replace_directory",
                 "Replace the directory of Snom phones",
-                "By default they keep deleted contacts. Replacing also deletes their users' entries",
+                "By default they keep deleted contacts. Replacing also deletes users' own entries",
             ),
             text("secret", "Provisioning key", "The key for new phones (write-only)")
                 .written_by(Writer::Node)

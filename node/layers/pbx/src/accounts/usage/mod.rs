@@ -90,8 +90,8 @@ fn can_refer(fields: &[Field]) -> bool {
 
 impl Accounts {
     /// The documents with references that are wanted, and only those references. A phone book can
-    /// be long, so contacts with nothing but outside numbers are read only if they have one of these
-    /// `dids`.
+    /// be long, so contacts with nothing but outside numbers are read only if they have one of
+    /// these `dids`.
     pub(super) async fn referrers(
         &self,
         account: &str,
