@@ -77,7 +77,8 @@ impl Stage {
     }
 }
 
-/// Whether somebody has answered, and hung up instead of pressing 1. A challenge leaves its status.
+/// Whether somebody has answered, and hung up before the bridge: instead of pressing 1, or while
+/// they were screened. A challenge leaves its status.
 fn has_hung_up(outcome: &Outcome) -> bool {
     outcome.disposition == "NORMAL_CLEARING" && matches!(outcome.status, None | Some(401 | 407))
 }
@@ -175,8 +176,7 @@ impl Attempts {
             Some((device, number)) => before.forwarded(turn, device, number)?,
             None => {
                 let has_ended = match &before.ringing(turn, members, stage).legs[..] {
-                    [leg] if leg.confirmation.is_some() && has_hung_up(outcome) => true,
-                    [leg] => is_final(outcome, &leg.codes),
+                    [leg] => has_hung_up(outcome) || is_final(outcome, &leg.codes),
                     // The cause is that of one leg only, and it may have been a phone's.
                     _ => !is_refused_by_carrier(outcome),
                 };
