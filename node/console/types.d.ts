@@ -86,6 +86,7 @@ interface Person {
   last_name: string;
   email: string;
   extension: string;
+  other_extensions?: string[];
   numbers: string[];
   zone?: string;
   voicemail: boolean;
@@ -179,7 +180,14 @@ interface Call {
   dialled_name: string;
   outcome: string | null;
   /** How it counts in its list. Null while it is up. */
-  result: "answered" | "missed" | "not_answered" | "callback" | "blocked" | null;
+  result:
+    | "answered"
+    | "answered_elsewhere"
+    | "missed"
+    | "not_answered"
+    | "callback"
+    | "blocked"
+    | null;
   /** By the ID of the user. */
   missed_by: string[];
   user_outcomes: Record<string, string>;

@@ -56,16 +56,21 @@ def test_a_successor_does_not_inherit_past_calls(tenant):
     wait_for("the mailbox answers", call.is_up)
     call.hang_up()
     assert only_call(office)["dialled_name"] == "Old Owner"
-    office.cluster.run("person", "remove", office.id, "150", "--successor", "151")
+    office.cluster.run(
+        "person", "remove", office.id, "150", "--successor", "151", "--pass-extension"
+    )
     office.wait_until_applied()
     assert only_call(office)["dialled_name"] == "Old Owner"
-    [heir] = [one["id"] for one in office.rest("GET", "people") if one["extension"] == "151"]
-    assert office.rest("GET", f"calls?user={heir}") == []
+    [heir] = [one for one in office.rest("GET", "people") if one["extension"] == "151"]
+    assert heir["other_extensions"] == ["150"]
+    assert office.rest("GET", f"calls?user={heir['id']}") == []
 
 
 def test_a_call_is_found_by_the_name_of_its_group(tenant):
     office = tenant()
-    group = office.add("groups", name="Sales", endpoints={office.users["102"]: {"type": "user"}})
+    office.phones["103"].script = [RINGS]
+    members = {office.users[name]: {"type": "user"} for name in ("102", "103")}
+    group = office.add("groups", name="Sales", endpoints=members)
     number = office.flow(step("ring_group", endpoints=[{"id": group, "endpoint_type": "group"}]))
     caller = office.call("customer", number)
     called = office.phones["102"].gets_call()
@@ -73,3 +78,7 @@ def test_a_call_is_found_by_the_name_of_its_group(tenant):
     hang_up(caller, called)
     assert only_call(office, "text=sales")["result"] == "answered"
     assert office.rest("GET", "calls?text=support") == []
+    wait_for("each leg has a CDR", lambda: len(office.records()) == 3)
+    took, rang = (office.rest("GET", f"calls/totals?user={user}") for user in members)
+    assert (took["answered"], took["answered_elsewhere"]) == (1, 0) and took["talk_ms"] > 0
+    assert (rang["answered"], rang["answered_elsewhere"], rang["talk_ms"]) == (0, 1, 0)

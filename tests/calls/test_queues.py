@@ -149,6 +149,9 @@ def test_dnd_pause_and_other_calls_keep_agents_from_ringing(center):
     for name, status in {"101": "dnd", "102": "talking", "103": "paused"}.items():
         office.shows(name, status)
     assert office.board()["today"]["longest_wait_seconds"] >= 2
+    office.status("102", "logout")
+    office.shows("102", "logged_out")
+    office.status("102", "login")
     busy.hang_up()
     wait_for("both ring", lambda: office.ringing() == ["102", "104"])
 

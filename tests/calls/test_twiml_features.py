@@ -43,11 +43,19 @@ def transcriptions(speech):
     return [it for it in speech.requests if it.path.endswith("/transcriptions")]
 
 
+def noticed(office):
+    """The notices about applications. Others, such as for emergency calls, can come first."""
+
+    def found():
+        return [it for it in office.rest("GET", "notices") if it["key"].startswith("left_out/")]
+
+    return str(eventually("a notice", found))
+
+
 def left_out(office):
     """What the timeline and the notices say."""
     warnings = texts(office.timeline(), "warning")
-    notices = eventually("a notice", lambda: office.rest("GET", "notices"))
-    return " ".join(warnings), str(notices)
+    return " ".join(warnings), noticed(office)
 
 
 def seconds_of(audio):
@@ -169,7 +177,7 @@ def test_a_screened_party_cannot_dial(office, app):
     called.sound.press("1")
     talk(caller, called)
     assert not office.provider.trunk.received and not office.provider.backup.received
-    assert "cannot dial" in str(eventually("a notice", lambda: office.rest("GET", "notices")))
+    assert "cannot dial" in noticed(office)
 
 
 # Recordings
@@ -259,7 +267,7 @@ def test_twiml_in_a_request_runs_without_its_side_features(office, app):
     )
     hears(called, "music", 0.6)
     assert app.gets("/state")["CallStatus"] == "in-progress"
-    assert "MachineDetection" in str(eventually("a notice", lambda: office.rest("GET", "notices")))
+    assert "MachineDetection" in noticed(office)
 
 
 def test_an_answered_request_is_not_repeated_after_a_takeover(office, app, speech):

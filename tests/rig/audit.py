@@ -168,6 +168,10 @@ def disagreements(office, user, outcomes, calls):
     for view, found in views.items():
         if found != missed:
             yield f"{view} has {found} as missed"
+    for call in office.calls(f"user={user}"):
+        is_elsewhere = outcomes.get(call["id"]) == "answered_elsewhere"
+        if is_elsewhere and (call["result"] == "answered" or call["talk_ms"]):
+            yield f"their list counts a colleague's call as theirs: {call}"
     totals = office.rest("GET", f"calls/totals?user={user}{since}")
     if any(totals[result] != [*exported.values()].count(result) for result in exported.values()):
         yield f"their totals are {totals}"

@@ -5,9 +5,9 @@ use fipple_model::CallRule;
 
 use crate::call_rules::{UNREGISTERED, after_missing, conditional, ring_seconds, rule_after};
 use crate::caller::Caller;
-use crate::carriers::{is_final, is_refused_by_carrier};
+use crate::carriers::{is_refused_by_carrier, is_settled};
 use crate::dial::Bridge;
-use crate::engine::{Move, Outcome, Turn, Wanted, states};
+use crate::engine::{Move, Turn, Wanted, states};
 use crate::phones::{Member, Ringing, ringing};
 use crate::privacy::Privacy;
 use crate::trail::Trail;
@@ -75,12 +75,6 @@ impl Stage {
             _ => ringing(turn, members, self == Self::Failover, gateway),
         }
     }
-}
-
-/// Whether somebody has answered, and hung up before the bridge: instead of pressing 1, or while
-/// they were screened. A challenge leaves its status.
-fn has_hung_up(outcome: &Outcome) -> bool {
-    outcome.disposition == "NORMAL_CLEARING" && matches!(outcome.status, None | Some(401 | 407))
 }
 
 impl Attempts {
@@ -176,7 +170,7 @@ impl Attempts {
             Some((device, number)) => before.forwarded(turn, device, number)?,
             None => {
                 let has_ended = match &before.ringing(turn, members, stage).legs[..] {
-                    [leg] => has_hung_up(outcome) || is_final(outcome, &leg.codes),
+                    [leg] => is_settled(outcome, &leg.codes),
                     // The cause is that of one leg only, and it may have been a phone's.
                     _ => !is_refused_by_carrier(outcome),
                 };

@@ -193,6 +193,7 @@ function Totals({ query }) {
   const counts = [
     [t`Calls`, totals.calls],
     [t`Answered`, totals.answered],
+    [t`Answered by a colleague`, totals.answered_elsewhere],
     [t`Missed`, totals.missed],
     [t`Not answered`, totals.not_answered],
     [t`Callbacks`, totals.callback],
@@ -217,6 +218,7 @@ function resultOf({ result, outcome, talk_ms, legs, missed_by }) {
   const cause = { busy: t`Busy`, no_answer: t`No answer` }[caller.disposition];
   return {
     answered: ["call", span(talk_ms || caller.ended_at_ms - caller.started_at_ms)],
+    answered_elsewhere: ["people", t`Answered by a colleague`],
     missed: ["missed", t`Missed`],
     not_answered: ["missed", cause ?? (outcome === "abandoned" ? t`Abandoned` : t`Failed`)],
     callback: ["queue", t`Asked for a callback`],

@@ -94,6 +94,13 @@ function Rules({ id }) {
     ${isOpen && user && html`<${CallRules} user=${user} done=${close} />`}`;
 }
 
+/** @param {Person} [person] */
+function extensionHint(person) {
+  if (!person) return t`Leave it empty to get the next free one.`;
+  const others = person.other_extensions?.join(", ");
+  return others && t`Also rings at ${others}. Change that in their callflow, under “Used by”.`;
+}
+
 /**
  * @param {{ person?: Person, save: (wanted: object) => Promise<void>, beside?: View }} properties
  */
@@ -124,7 +131,7 @@ function PersonForm({ person, save, beside }) {
       </div>
       <div class="pair">
         <${Field} name="extension" label=${t`Extension`} initial=${person?.extension}
-          inputmode="numeric" hint=${!person && t`Leave it empty to get the next free one.`} />
+          inputmode="numeric" hint=${extensionHint(person)} />
         <${Field} name="numbers" label=${t`Outside numbers`} initial=${person?.numbers.join(", ")}
           hint=${t`Separate them with commas.`} />
       </div>

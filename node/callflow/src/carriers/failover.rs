@@ -49,9 +49,17 @@ pub(crate) fn is_refused_by_carrier(outcome: &Outcome) -> bool {
     matches!(outcome.status, Some(403 | 500..=599))
 }
 
-/// Whether it is of no use to try another gateway after this result. Same in Lua:
-/// tests/fixtures/rules.
-pub(crate) fn is_final(outcome: &Outcome, codes: &Codes) -> bool {
+/// Whether it is of no use to try another gateway after this result.
+pub(crate) fn is_settled(outcome: &Outcome, codes: &Codes) -> bool {
+    // Somebody has answered, and hung up instead of pressing 1, or while they were screened. A
+    // challenge leaves its status.
+    let has_hung_up = outcome.disposition == "NORMAL_CLEARING"
+        && matches!(outcome.status, None | Some(401 | 407));
+    has_hung_up || is_final(outcome, codes)
+}
+
+/// The same for a leg that nobody has answered. Same in Lua: tests/fixtures/rules.
+fn is_final(outcome: &Outcome, codes: &Codes) -> bool {
     let cause = outcome.disposition.as_str();
     match outcome.status {
         // The status answers the switch's own CANCEL.

@@ -17,7 +17,7 @@ use crate::number::normalized;
 pub use check::carrier_problems;
 pub use emergency::EmergencyInvite;
 pub use failover::NO_CREDIT;
-pub(crate) use failover::{Codes, is_final, is_refused_by_carrier};
+pub(crate) use failover::{Codes, is_refused_by_carrier, is_settled};
 pub use headers::{ALLOWED_HEADERS, allowed_headers};
 pub(crate) use invite::Invite;
 pub use invite::{COST, PRICE, RATED_NUMBER, RESALE, shows_forwarded_caller};

@@ -4,7 +4,7 @@ use fipple_model::{List, view};
 
 use super::Module;
 use super::device::{RING_MAX_S, RINGBACK};
-use crate::carriers::{NO_CREDIT, is_final};
+use crate::carriers::{NO_CREDIT, is_settled};
 use crate::dial::Bridge;
 use crate::engine::{Application, Move, Turn, states, transferor};
 use crate::policy::{Actor, Call, Permit, Purpose, Reason, Verdict, ask};
@@ -184,7 +184,7 @@ pub(super) fn try_route(
     let (outcome, is_emergency) = (turn.outcome, permit.is_emergency());
     let last = failed.and_then(|index| permit.leg(index, timeout));
     // Whatever one gateway says, the next one may reach emergency services.
-    if !is_emergency && last.is_some_and(|leg| is_final(outcome, &leg.codes)) {
+    if !is_emergency && last.is_some_and(|leg| is_settled(outcome, &leg.codes)) {
         return Move::Failed(outcome.disposition.clone());
     }
     let mut untried = failed.map_or(0, |index| index.saturating_add(1))..permit.routes.len();

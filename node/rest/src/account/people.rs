@@ -16,6 +16,9 @@ pub struct Person {
     pub email: String,
     /// Empty if they have none.
     pub extension: String,
+    /// The other extensions of their callflow, such as a predecessor's.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_extensions: Vec<String>,
     /// Their DIDs. The first one is their caller ID.
     pub numbers: Vec<String>,
     /// Whether their mailbox takes unanswered calls.

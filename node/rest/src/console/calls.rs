@@ -22,6 +22,8 @@ pub struct CallTotals {
     pub calls: u32,
     /// Those that reached a person or a service.
     pub answered: u32,
+    /// Those that were offered to the list's user, and that somebody else took.
+    pub answered_elsewhere: u32,
     /// Those that the office, or the list's user, has missed.
     pub missed: u32,
     /// The others that reached nobody, such as outbound ones.
@@ -30,7 +32,7 @@ pub struct CallTotals {
     pub callback: u32,
     /// Those from blocked callers.
     pub blocked: u32,
-    /// How long people talked.
+    /// How long people talked, or the list's user.
     pub talk_ms: u64,
     /// False if only the latest ones are counted, or if a node does not answer.
     pub is_complete: bool,

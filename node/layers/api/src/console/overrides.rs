@@ -3,7 +3,7 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{GREGORIAN_1970_S, rule_applies};
-use fipple_model::{Document, Fields, TimeRule};
+use fipple_model::{Callflow, Document, Fields, TimeRule};
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Caller, Edit, Place, Rejection, Rights};
 use fipple_rest::console::{CallbackWindow, NightService, NightSwitch, Overrides};
@@ -33,6 +33,19 @@ fn may_switch(caller: &Caller, rule: TimeRule<'_>) -> bool {
     }
 }
 
+/// Whether anything uses a night service, apart from the star codes that switch it.
+async fn is_followed(request: &AccountRequest, rule: Place<'_>) -> Result<bool, Failure> {
+    let accounts = &request.state.accounts;
+    for usage in accounts.used_by(rule).await? {
+        let kind = type_of_collection(&usage.collection).ok_or(Rejection::Forbidden)?;
+        let fields = accounts.stored(&Rights::All, Place { kind, id: &usage.id, ..rule }).await?;
+        if Callflow(&fields).first_step().is_none_or(|step| step.data().action().is_empty()) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let kind = type_of_collection("temporal_rules").ok_or(Rejection::Forbidden)?;
@@ -47,7 +60,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
         let is_on = rule_applies(&fields, |_| None, now_ms, &zone);
         let until_s = rule.forced_until().filter(|_| is_on);
         let place = Place { account: request.account(), kind, id: &id };
-        let is_unused = is_on && accounts.used_by(place).await?.is_empty();
+        let is_unused = is_on && !is_followed(&request, place).await?;
         overrides.night_services.push(NightService {
             is_unused,
             id,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::call::{Call, Owners, user_of};
+use super::call::{Call, Owners, Segment, user_of};
 use crate::records::{EventKind, LegKind, Record};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -45,6 +45,8 @@ pub enum UserOutcome {
 #[serde(rename_all = "snake_case")]
 pub enum Tally {
     Answered,
+    /// It was offered to the list's user, and somebody else took it.
+    AnsweredElsewhere,
     Missed,
     /// It reached nobody, but the list's reader was not the one to take it.
     NotAnswered,
@@ -128,16 +130,16 @@ impl Call {
 
     /// How it counts in the office's list, or in that of one user.
     pub fn tally(&self, user: Option<&str>, owners: &Owners) -> Tally {
-        let is_missed = match user {
-            Some(user) => self.missed_by(owners).contains(user),
-            None => self.is_missed(),
-        };
+        let own = user.map(|user| self.user_outcomes(owners).remove(user));
+        let is_missed = own.map_or_else(|| self.is_missed(), |it| it == Some(UserOutcome::Missed));
+        let is_elsewhere = own.flatten() == Some(UserOutcome::AnsweredElsewhere);
         match self.outcome() {
             _ if is_missed => Tally::Missed,
             Outcome::Callback => Tally::Callback,
             Outcome::Blocked => Tally::Blocked,
             Outcome::Abandoned | Outcome::Failed => Tally::NotAnswered,
             _ if self.is_missed() => Tally::NotAnswered,
+            _ if is_elsewhere => Tally::AnsweredElsewhere,
             _ => Tally::Answered,
         }
     }
@@ -168,10 +170,7 @@ impl Call {
 
     /// Whether somebody talked at the outside number to which a user forwards.
     fn is_forwarded_by(&self, user: &str) -> bool {
-        let outside =
-            self.legs.iter().filter(|leg| leg.is_outbound() && leg.kind() == LegKind::Pstn);
-        let mut taken = outside.filter(|leg| self.has_talked(leg));
-        taken.any(|leg| leg.forwarder() == Some(user))
+        self.legs.iter().any(|leg| is_forward_of(leg, user) && self.has_talked(leg))
     }
 
     /// Whether an application's call was answered, and not passed on to anybody who could miss it.
@@ -189,14 +188,30 @@ impl Call {
     /// How long people talked. A consultation does not count twice: the caller holds meanwhile.
     /// An application's call counts from its answer, unless the office has missed it.
     pub fn talk_ms(&self) -> u64 {
-        let recipient = self.application().and(self.recipient()).filter(|_| !self.is_missed());
+        self.talk_ms_with(|_| true)
+    }
+
+    /// The share of that in which a user took part, at their phones or where they forward to.
+    pub fn talk_ms_of_user(&self, user: &str, owners: &Owners) -> u64 {
+        self.talk_ms_with(|leg| user_of(leg, owners) == Some(user) || is_forward_of(leg, user))
+    }
+
+    fn talk_ms_with(&self, counts: impl Fn(&Record) -> bool) -> u64 {
+        let recipient = self.application().and(self.recipient());
+        let recipient = recipient.filter(|it| counts(it) && !self.is_missed());
         let (mut total_ms, mut until_ms) = recipient.map_or((0, 0), |it| {
             (it.ended_at_ms.saturating_sub(it.answered_at_ms.unwrap_or_default()), it.ended_at_ms)
         });
-        for segment in self.conversations() {
+        let has_party = |it: &&Segment| it.legs.iter().any(|leg| counts(&self.legs[*leg]));
+        for segment in self.conversations().filter(has_party) {
             total_ms += segment.ended_at_ms.saturating_sub(segment.started_at_ms.max(until_ms));
             until_ms = until_ms.max(segment.ended_at_ms);
         }
         total_ms
     }
+}
+
+/// Whether a leg goes to the outside number to which a user forwards.
+fn is_forward_of(leg: &Record, user: &str) -> bool {
+    leg.is_outbound() && leg.kind() == LegKind::Pstn && leg.forwarder() == Some(user)
 }

@@ -15,6 +15,9 @@ use super::{Announcement, LiveCalls};
 /// The hook of such events, and the ID of their receiver in each account.
 pub const CALLBACKS: &str = "callbacks";
 
+/// Ends the group of a call's transcriptions. No other request waits for that service.
+pub const TRANSCRIPTS: &str = " transcripts";
+
 /// How many placed calls can wait to ring, and for how long, in milliseconds. The event for that
 /// has no variables, and the end of a call may be missed during a takeover.
 const DIALING_MAX: usize = 4_096;
@@ -26,8 +29,7 @@ impl Announcement {
         let report = Report(&request.fields);
         let account = report.account().to_owned();
         let group = match report.event().and_then(Occasion::of) {
-            // The call's other requests do not wait for the service.
-            Some(Occasion::Transcription) => format!("{} transcripts", report.call()),
+            Some(Occasion::Transcription) => format!("{}{TRANSCRIPTS}", report.call()),
             Some(Occasion::Message | Occasion::MessageStatus) => {
                 format!("{} {}", report.from(), report.to())
             }

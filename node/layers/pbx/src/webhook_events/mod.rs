@@ -11,7 +11,7 @@ mod taxes;
 use std::sync::Arc;
 
 pub(crate) use callbacks::StatusCallbacks;
-pub use callbacks::{CALLBACKS, request_in};
+pub use callbacks::{CALLBACKS, TRANSCRIPTS, request_in};
 use fipple_base::Error;
 use fipple_base::boxed;
 use fipple_callflow::GREGORIAN_1970_S;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
+use fipple_pbx::webhook_events::TRANSCRIPTS;
 use fipple_store::journal::{Entry, Position};
 use tokio::time::Instant;
 
@@ -11,7 +12,7 @@ use tokio::time::Instant;
 pub(super) const WINDOW: usize = 64;
 
 /// How many requests a receiver gets at a time. What belongs together, such as the events of one
-/// call, stays in one lane and so in order.
+/// call, stays in one lane and so in order. Transcriptions have as many lanes of their own.
 const LANES: usize = 4;
 
 /// How often an entry fails before it is given up, if others get through meanwhile.
@@ -52,7 +53,8 @@ pub(super) struct Line {
 
 /// The lane of what belongs together.
 fn lane_of(group: &str) -> usize {
-    usize::from(md5::compute(group).0[0]) % LANES
+    let first = if group.ends_with(TRANSCRIPTS) { LANES } else { 0 };
+    first + usize::from(md5::compute(group).0[0]) % LANES
 }
 
 impl Line {
@@ -200,6 +202,15 @@ mod tests {
 
     fn settled(line: &Line) -> u64 {
         line.position()["a"]
+    }
+
+    #[test]
+    fn no_request_waits_for_a_transcription() {
+        let slow = format!("call-0{TRANSCRIPTS}");
+        for call in (0..20).map(|call| format!("call-{call}")) {
+            let mut line = line(&[("slow", &slow, 1), ("quick", &call, 2)]);
+            assert_eq!([next(&mut line).unwrap(), next(&mut line).unwrap()], ["slow", "quick"]);
+        }
     }
 
     #[test]

@@ -75,15 +75,16 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
         let is_on_dnd = |phone: &Device<'_>| {
             Party::of(phone.fields, Some(user.fields), no_fields()).is_on_dnd()
         };
+        let call = calls.iter().find(|call| call.agent == *id).map(|call| &call.caller);
         let status =
             match (activity.unwrap_or_else(|| seen(phones, &channels)), staff.status(user, phones))
             {
-                ("talking", _) => "talking",
+                // Whoever is away stays so during their other calls.
+                ("talking", _) if call.is_some() => "talking",
                 ("ready", AgentStatus::Ready) if phones.iter().all(is_on_dnd) => "dnd",
                 (activity, AgentStatus::Ready) => activity,
                 (_, away) => away.word(),
             };
-        let call = calls.iter().find(|call| call.agent == *id).map(|call| &call.caller);
         let pause_reason = staff.pause_reason(user).filter(|_| status == "paused");
         BoardAgent { id, name: user.full_name(), status, pause_reason, call }
     });

@@ -23,6 +23,7 @@ pub(super) async fn totals(request: AccountRequest) -> Result<Response, Failure>
         totals.talk_ms += call.talk_ms;
         *match result {
             Tally::Answered => &mut totals.answered,
+            Tally::AnsweredElsewhere => &mut totals.answered_elsewhere,
             Tally::Missed => &mut totals.missed,
             Tally::NotAnswered => &mut totals.not_answered,
             Tally::Callback => &mut totals.callback,
@@ -46,7 +47,7 @@ pub(super) async fn today(request: AccountRequest) -> Result<Response, Failure> 
         match result {
             Tally::Answered => answered[usize::from(hour)] += 1,
             Tally::Missed | Tally::NotAnswered => unanswered[usize::from(hour)] += 1,
-            Tally::Callback | Tally::Blocked => {}
+            Tally::AnsweredElsewhere | Tally::Callback | Tally::Blocked => {}
         }
     })
     .await?;

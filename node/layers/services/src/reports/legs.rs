@@ -20,8 +20,9 @@ const OUTCOMES: [Option<&str>; 8] = [
     None,
 ];
 #[cfg(test)]
-const RESULTS: [Option<&str>; 6] = [
+const RESULTS: [Option<&str>; 7] = [
     Some("answered"),
+    Some("answered_elsewhere"),
     Some("missed"),
     Some("not_answered"),
     Some("callback"),
@@ -113,6 +114,7 @@ pub struct Call {
     pub(super) missed_by: Vec<String>,
     /// Whether legs have no record yet.
     pub(super) is_partial: bool,
+    /// How long people talked, or in a user's list, how long that user did.
     pub(super) talk_ms: u64,
     /// What its legs to carriers cost the account, and in which currency.
     #[serde(skip)]
@@ -190,7 +192,7 @@ impl Call {
             is_missed: call.is_missed(),
             missed_by: call.missed_by(owners).into_iter().map(str::to_owned).collect(),
             is_partial: !call.missing.is_empty(),
-            talk_ms: call.talk_ms(),
+            talk_ms: user.map_or_else(|| call.talk_ms(), |it| call.talk_ms_of_user(it, owners)),
             price: priced.reduce(|(sum, currency), (more, _)| (sum + more, currency)),
             legs: parties.map(|(_, leg)| Leg::of(leg, call, owners)).collect(),
         })

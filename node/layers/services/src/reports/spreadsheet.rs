@@ -68,8 +68,8 @@ impl Spreadsheet {
             text(&call.dialled),
             text(&names.join(" + ")),
             call.result.map_or("", in_words).to_owned(),
-            (length_ms / 1_000).to_string(),
-            (call.talk_ms / 1_000).to_string(),
+            seconds(length_ms),
+            seconds(call.talk_ms),
             text(&call.id),
             price.unwrap_or_default().replace('.', point),
             text(currency.unwrap_or_default()),
@@ -78,9 +78,15 @@ impl Spreadsheet {
     }
 }
 
+/// Rounded as the console does.
+fn seconds(ms: u64) -> String {
+    (ms.saturating_add(500) / 1_000).to_string()
+}
+
 fn in_words(result: Tally) -> &'static str {
     match result {
         Tally::Answered => "answered",
+        Tally::AnsweredElsewhere => "answered elsewhere",
         Tally::Missed => "missed",
         Tally::NotAnswered => "not answered",
         Tally::Callback => "callback",

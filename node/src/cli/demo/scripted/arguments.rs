@@ -83,7 +83,7 @@ pub(in crate::cli::demo) struct Common {
     // Longer than the minute for which a call rings by default.
     #[arg(long, value_name = "SECONDS", default_value = "90", value_parser = seconds)]
     timeout: Duration,
-    /// Print a voice agent's words, as this OpenAI-compatible service transcribes them
+    /// Make this the sandbox's transcription service, and print a voice agent's words
     #[arg(long, value_name = "URL", env = "FIPPLE_TRANSCRIBER")]
     transcriber: Option<String>,
     /// That service's API key

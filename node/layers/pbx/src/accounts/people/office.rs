@@ -204,7 +204,9 @@ impl Person<'_> {
         let may_call = MayCall::of(self.user.fields);
         let in_effect = MayCall::in_effect(self.user, self.chain);
         let account = self.chain.first().map(|account| Account::new("", account).settings());
+        let is_other = |number: &&str| !is_outside(number) && Some(*number) != self.extension();
         rest::Person {
+            other_extensions: self.numbers().filter(is_other).map(str::to_owned).collect(),
             id: self.id.to_owned(),
             first_name: self.user.first_name().to_owned(),
             last_name: self.user.last_name().to_owned(),
