@@ -103,8 +103,11 @@ export async function audit(page) {
   }
 }
 
-export const sees = (page, text) =>
-  page.getByText(text).filter({ visible: true }).first().waitFor();
+export const sees = (page, text) => {
+  // The buttons Save and Delete together contain "saved".
+  const exact = text === "Saved";
+  return page.getByText(text, { exact }).filter({ visible: true }).first().waitFor();
+};
 
 export const press = (page, name) => {
   const [button, link] = ["button", "link"].map((role) =>

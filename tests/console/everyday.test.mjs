@@ -142,7 +142,7 @@ browserTest("an office's first month", async ({ lab, open, step }) => {
 
   await step("a preview names the rows that will be refused", async () => {
     await go("/people/import");
-    const known = (await ask("GET", `people/${ute.id}`)).name;
+    const known = "Ute Lind";
     const text = `Name,Extension,Team\nAl Ox,170,A\nBo Ox,170,B\nCy Ox,112,C\n${known},,D\n`;
     const file = { name: "staff.csv", mimeType: "text/plain", buffer: Buffer.from(text) };
     await page.locator("#field-csv").setInputFiles(file);
