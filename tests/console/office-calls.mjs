@@ -67,7 +67,8 @@ export async function callEveryPart({ step: part, page, real: { peers }, node })
     await page.getByRole("searchbox", { name: "Name or number" }).fill("Jan");
     const totals = page.waitForResponse(/calls\/totals\?user=/);
     await press(page, "Only Jan Weber");
-    assert.ok((await (await totals).json()).data.missed > 0);
+    const { calls, answered } = (await (await totals).json()).data;
+    assert.deepEqual([calls, answered], [1, 1]);
     await audit(page);
     await visit(page, "Queue reports");
   });
