@@ -163,7 +163,9 @@ impl Call {
     fn awaits_callback(&self) -> bool {
         let requests = self.legs.iter().flat_map(|leg| leg.events_of(EventKind::CallbackRequested));
         let Some(asked_ms) = requests.map(|request| request.at_ms).max() else { return false };
-        !self.has_event(EventKind::CalledBack)
+        // Releases that kept no names did not record a callback that was given up either.
+        self.dialed_name().is_some()
+            && !self.has_event(EventKind::CalledBack)
             && !self.has_event(EventKind::CallbackFailed)
             && self.conversations().all(|segment| segment.started_at_ms < asked_ms)
     }
