@@ -108,7 +108,7 @@ fn the_modules_of_a_layer_import_each_other_in_one_direction_only() {
 const FEATURES: &[(&str, &[&str])] = &[
     ("backup", &["billing", "managed", "sms"]),
     ("billing", &["reports"]),
-    ("delivery", &["https"]),
+    ("delivery", &["https", "sms", "speech"]),
     ("emergency", &["notices"]),
     ("failover", &["billing", "notices", "probes", "reachability", "redundancy"]),
     ("faxes", &[]),

@@ -201,7 +201,7 @@ def test_the_outbound_policy_and_mistakes_refuse_a_call_before_it_rings(office, 
         answer = ask("POST", "calls", {"to": MOBILE, "flow": TONE} | change)
         assert answer[0] == status and why in str(answer[1]), (change, answer)
     for more, why in [
-        ({"machine_detection": "Enable"}, "MachineDetection"),
+        ({"send_digits": "12x"}, "SendDigits"),
         ({"to": "112"}, "emergency"),
     ]:
         wish = {"to": MOBILE, "from_": f"{office.did}101", "url": app.url} | more

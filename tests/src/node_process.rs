@@ -62,7 +62,7 @@ impl NodeProcess {
         let test = std::env::current_exe().expect("a test knows where it is");
         // Tests are up to four folders below target/PROFILE, which has the other programs.
         let folders = test.ancestors().skip(1).take(5);
-        let program = folders.map(|folder| folder.join(name)).find(|program| program.exists());
+        let program = folders.map(|folder| folder.join(name)).find(|program| program.is_file());
         program.unwrap_or_else(|| {
             panic!("{name} is missing beside the test: run `cargo build --bin {name}` first")
         })

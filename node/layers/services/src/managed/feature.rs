@@ -42,6 +42,8 @@ impl Feature for ManagedFeature {
         inboxes.services.provide(self.remote.clone());
         if let Some(local) = &self.local {
             inboxes.services.provide(local.clone());
+            #[cfg(feature = "server")]
+            inboxes.services.provide(super::live_audio::folder_of(local));
         }
     }
 

@@ -15,6 +15,8 @@ pub mod fields;
 mod first_settings;
 pub mod folder;
 mod health;
+#[cfg(feature = "server")]
+mod live_audio;
 mod local;
 pub mod operator_files;
 pub mod pair;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fipple_base::Error;
 
-use super::{SpeechCommand, Synthesizer, Transcriber};
+use super::{LocalFolder, SpeechCommand, Synthesizer, Transcriber};
 use crate::runtime::feature::{Feature, Startup};
 use crate::runtime::http::route::Route;
 use crate::runtime::outbox::{Outbox, Preparation};
@@ -20,13 +20,8 @@ impl Feature for SpeechFeature {
 
     fn start(self: Box<Self>, node: &mut Startup<'_>) -> Result<(), Error> {
         let for_calls = Synthesizer::new(Outbox::new(node), node.pbx.sounds.clone(), self.command);
-        #[cfg(unix)]
-        let for_calls = {
-            let local = node.services.find::<crate::managed::LocalSwitch>();
-            let local = local.map(|local| (local.name.clone(), local.folder.clone()));
-            Synthesizer { local, ..for_calls }
-        };
-        #[cfg(unix)]
+        let local = node.services.find::<Arc<dyn LocalFolder>>().cloned();
+        let for_calls = Synthesizer { local, ..for_calls };
         for_calls.remove_leftovers();
         let synthesizer = for_calls.for_background();
         node.pbx.speech.render_by(Box::new(for_calls));

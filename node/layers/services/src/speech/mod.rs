@@ -30,6 +30,7 @@ use tokio::time::Instant;
 use self::allowance::Allowance;
 use self::cache::Cache;
 pub use self::engines::{Audio, SpeechCommand};
+pub(crate) use self::placing::LocalFolder;
 pub use self::storing::Progress;
 pub(crate) use self::transcribing::Transcriber;
 pub use self::trying::TranscriptionTrial;
@@ -62,9 +63,7 @@ pub struct Synthesizer {
     requests: Shares,
     commands: Shares,
     downloads: Shares,
-    /// The name and the folder of the managed switch on this machine.
-    #[cfg(unix)]
-    local: Option<(String, crate::managed::folder::Folder)>,
+    local: Option<Arc<dyn LocalFolder>>,
 }
 
 impl Synthesizer {
@@ -80,7 +79,6 @@ impl Synthesizer {
             requests: Shares::new("speech", REQUESTS_MAX, 0),
             commands: Shares::new("speech commands", COMMANDS_MAX, 0),
             downloads: Shares::new("downloads", DOWNLOADS_MAX, 0),
-            #[cfg(unix)]
             local: None,
         }
     }

@@ -4,10 +4,11 @@ use fipple_base::hex::to_hex;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::{FileSet, Script, SwitchFiles};
+use fipple_control::switch::scripts::{FileSet, Reply, Script, SwitchFiles};
 use fipple_pbx::speech::Destination;
 use fipple_protocol::inert;
 use futures_util::future::join;
+use tokio::sync::oneshot;
 
 use super::Synthesizer;
 use super::allowance::{Quota, Resource};
@@ -21,6 +22,18 @@ const ON_SWITCH_S: u64 = KEPT_FOR.as_secs() + 3_600;
 
 /// How much one account may have a node put on switches in an hour: nine hours of audio.
 const BYTES_PER_HOUR: u64 = 512 << 20;
+
+/// The folder of a switch on this machine. FreeSWITCH reads its Event Socket a byte at a time, so
+/// such a switch gets a file.
+pub(crate) trait LocalFolder: Send + Sync {
+    /// The switch's name.
+    fn switch(&self) -> &str;
+
+    fn put(&self, name: &str, wav: &[u8]) -> Result<(), Error>;
+
+    /// Removes the files whose names begin like this. One that stays is removed at the next start.
+    fn remove_all(&self, prefix: &str);
+}
 
 impl Synthesizer {
     /// Puts a clip on a switch, unless it is there. Returns the files to play.
@@ -58,7 +71,6 @@ impl Synthesizer {
         let removal = Script::SOUNDS.verb("remove").arg(&name).line();
         let removal = inert!("sched_api +{} fipple_speech {}", ON_SWITCH_S, removal);
         let copy = async {
-            #[cfg(unix)]
             if let Some(path) = self.by_file(switch, &name, wav).await {
                 return Ok(Some(path));
             }
@@ -70,54 +82,28 @@ impl Synthesizer {
         scheduled?;
         path?.ok_or_else(|| Error::Usage("the switch has not named the file".to_owned()))
     }
-}
 
-/// FreeSWITCH reads its Event Socket a byte at a time, so a switch on this machine gets a file.
-#[cfg(unix)]
-mod local {
-    use fipple_cluster::net::Disk;
-    use fipple_control::switch::scripts::Reply;
-    use tokio::sync::oneshot;
-
-    use super::{Destination, LIVE, Script, Synthesizer};
-    use crate::managed::folder::Folder;
-
-    impl Synthesizer {
-        /// The path on the switch. None if it does not get the file, as at a pair's other machine.
-        pub(super) async fn by_file(
-            &self,
-            switch: Destination<'_>,
-            name: &str,
-            wav: &[u8],
-        ) -> Option<String> {
-            let (_, folder) = self.local.as_ref().filter(|(local, _)| local == switch.name)?;
-            let (done, is_written) = oneshot::channel();
-            let write = {
-                let (folder, name, wav) = (folder.clone(), name.to_owned(), wav.to_vec());
-                move || drop(done.send(folder.put_bytes(&name, &wav)))
-            };
-            self.outbox.host.store_thread.audio(Box::new(write)).ok()?;
-            is_written.await.ok()?.ok()?;
-            let answer = switch.link.api(Script::SOUNDS.verb("adopt").arg(name).line()).await;
-            let path = answer.ok().and_then(|answer| Some(Reply(&answer).text()?.to_owned()));
-            if path.is_none() {
-                let (folder, name) = (folder.clone(), name.to_owned());
-                let remove = move || remove_files(&folder, &name);
-                drop(self.outbox.host.store_thread.audio(Box::new(remove)));
-            }
-            path
+    /// The path on the switch. None if it does not get the file, as at a pair's other machine.
+    async fn by_file(&self, switch: Destination<'_>, name: &str, wav: &[u8]) -> Option<String> {
+        let folder = self.local.as_ref().filter(|folder| folder.switch() == switch.name)?;
+        let (done, is_written) = oneshot::channel();
+        let write = {
+            let (folder, name, wav) = (folder.clone(), name.to_owned(), wav.to_vec());
+            move || drop(done.send(folder.put(&name, &wav)))
+        };
+        self.outbox.host.store_thread.audio(Box::new(write)).ok()?;
+        is_written.await.ok()?.ok()?;
+        let answer = switch.link.api(Script::SOUNDS.verb("adopt").arg(name).line()).await;
+        let path = answer.ok().and_then(|answer| Some(Reply(&answer).text()?.to_owned()));
+        if path.is_none() {
+            let (folder, name) = (folder.clone(), name.to_owned());
+            drop(self.outbox.host.store_thread.audio(Box::new(move || folder.remove_all(&name))));
         }
-
-        /// Removes the files that the switch had not taken when the node died.
-        pub(in crate::speech) fn remove_leftovers(&self) {
-            self.local.iter().for_each(|(_, folder)| remove_files(folder, LIVE));
-        }
+        path
     }
 
-    /// One that stays is removed at the next start.
-    fn remove_files(folder: &Folder, prefix: &str) {
-        for name in folder.names("").filter(|name| name.starts_with(prefix)) {
-            drop(folder.create("").map(|directory| directory.remove(&name)));
-        }
+    /// Removes the files that the switch had not taken when the node died.
+    pub(super) fn remove_leftovers(&self) {
+        self.local.iter().for_each(|folder| folder.remove_all(LIVE));
     }
 }
