@@ -22,6 +22,7 @@ const ACTIONS: [(&str, &str, &str); 8] = [
         "read calls",
         "events calls read",
         "GET Calls.json, GET Calls/{call_sid}, GET calls, GET calls/live, GET calls/today, \
+         GET calls/totals, \
          GET calls/{uuid}, GET calls/{uuid}/status, GET cdrs, GET cdrs/interaction, \
          GET cdrs/legs/{interaction_id}, GET cdrs/{id}, GET users/{id}/cdrs, GET channels, \
          GET channels/{uuid}, GET devices/{id}/channels, GET users/{id}/channels, \

@@ -14,12 +14,14 @@ const MD5: &str = "474bcd8de460b0e4663522fc94f3dc59";
 const PRIVATE: &str = "private-";
 
 /// What a role adds, below the account. A new line here is a decision about privacy.
-const BOTH: &str = "GET calls, GET calls/live, GET calls/today, GET calls/{uuid}, \
-                    GET calls/{uuid}/story, GET queues, GET queues/{id}, GET queues/{id}/board";
+const BOTH: &str = "GET calls, GET calls/live, GET calls/today, GET calls/totals, \
+                    GET calls/{uuid}, GET calls/{uuid}/story, GET queues, GET queues/{id}, \
+                    GET queues/{id}/board";
 const RECEPTIONIST: &str = "GET blocked_callers, PUT blocked_callers/{number}, \
                             DELETE blocked_callers/{number}, GET contacts, PUT contacts, \
                             GET contacts/{id}, POST contacts/{id}, PATCH contacts/{id}, \
-                            DELETE contacts/{id}, POST contacts/raw";
+                            DELETE contacts/{id}, POST contacts/raw, GET overrides, \
+                            PUT overrides/night_services/{id}";
 const SUPERVISOR: &str = "GET queues/report, GET queues/stats, GET agents/status, \
                           PUT queues/{id}/eavesdrop, \
                           GET agents/status/{id}, POST agents/status/{id}, \

@@ -14,10 +14,11 @@ use serde_json::{Value, json};
 
 use super::allow;
 use crate::Error;
-use crate::cli::client::{Client, segment};
+use crate::cli::client::Client;
 use crate::cli::existing::{Existing, IfMissing};
 use crate::cli::lookup::find_account;
 use crate::cli::output::{print, print_json};
+use crate::cli::terminal::dids::add_did;
 
 pub(crate) const HELP: &str = "\
 Prints the credentials for Twilio's libraries. The key is shown only once.
@@ -94,19 +95,6 @@ impl Add {
         let flow = json!({ "module": "pivot", "data": data });
         json!({ "name": format!("Application at {number}"), "numbers": [number], "flow": flow })
     }
-}
-
-/// Gives the account at this path a DID, unless it has that. Returns its path.
-pub(in crate::cli) async fn add_did(
-    client: &Client,
-    account: &str,
-    did: &str,
-) -> Result<String, Error> {
-    let path = format!("{account}/phone_numbers/{}", segment(did));
-    if client.get(&path).await.is_err() {
-        client.put(&path, json!({})).await?;
-    }
-    Ok(path)
 }
 
 pub(crate) async fn run(

@@ -2,6 +2,8 @@
 
 pub(crate) mod client;
 mod compat;
+#[cfg(feature = "server")]
+pub(crate) mod dids;
 pub(crate) mod output;
 pub(crate) mod progress;
 pub(crate) mod signals;

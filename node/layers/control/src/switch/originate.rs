@@ -210,6 +210,7 @@ mod tests {
         assert_eq!(
             originate_line(None, &originate, false).unwrap(),
             "originate {fipple_account=a,fipple_device=d,force_transfer_context=fipple_phones,\
+             execute_on_originate_fipple_offer='lua fipple_offer.lua phone',\
              originate_timeout=60,ignore_early_media=true,outbound_redirect_fatal=true}user/1@r \
              +14155550100 XML fipple_phones"
         );

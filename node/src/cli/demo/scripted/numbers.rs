@@ -10,8 +10,8 @@ use super::script::Pivot;
 use crate::Error;
 use crate::cli::demo::office::{Created, direct_number, parse};
 use crate::cli::demo::sandbox::Sandbox;
-use crate::cli::server::app::add_did;
 use crate::cli::terminal::client::Client;
+use crate::cli::terminal::dids::add_did;
 
 /// The ends of the DIDs for URLs. There are more of them than scripted calls at a time.
 const SPARE: RangeInclusive<u16> = 150..=199;
