@@ -181,13 +181,7 @@ interface Call {
   outcome: string | null;
   /** How it counts in its list. Null while it is up. */
   result:
-    | "answered"
-    | "answered_elsewhere"
-    | "missed"
-    | "not_answered"
-    | "callback"
-    | "blocked"
-    | null;
+    "answered" | "answered_elsewhere" | "missed" | "not_answered" | "callback" | "blocked" | null;
   /** By the ID of the user. */
   missed_by: string[];
   user_outcomes: Record<string, string>;
