@@ -132,6 +132,7 @@ const PHRASES = {
   set_cid: (data) => callerId(data.caller_id_name, data.caller_id_number),
   set_variable: ({ variable = "…" }) => says(t`the variable “${variable}” is set`),
   set_variables: () => says(t`variables are set`),
+  send_dtmf: ({ digits = "…" }) => says(t`the digits ${digits} are sent`),
   sleep({ duration = 0, unit: short }) {
     const unit = by(short, { s: "second", ms: "millisecond", m: "minute", h: "hour" });
     const time = (+duration).toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" });
