@@ -88,7 +88,9 @@ impl Synthesizer {
         let folder = self.local.as_ref().filter(|folder| folder.switch() == switch.name)?;
         let (done, is_written) = oneshot::channel();
         let write = {
-            let (folder, name, wav) = (folder.clone(), name.to_owned(), wav.to_vec());
+            let folder = folder.clone();
+            let name = name.to_owned();
+            let wav = wav.to_vec();
             move || drop(done.send(folder.put(&name, &wav)))
         };
         self.outbox.host.store_thread.audio(Box::new(write)).ok()?;
@@ -96,7 +98,8 @@ impl Synthesizer {
         let answer = switch.link.api(Script::SOUNDS.verb("adopt").arg(name).line()).await;
         let path = answer.ok().and_then(|answer| Some(Reply(&answer).text()?.to_owned()));
         if path.is_none() {
-            let (folder, name) = (folder.clone(), name.to_owned());
+            let folder = folder.clone();
+            let name = name.to_owned();
             drop(self.outbox.host.store_thread.audio(Box::new(move || folder.remove_all(&name))));
         }
         path

@@ -52,7 +52,8 @@ fn kind() -> Result<&'static Type, Failure> {
 
 fn shown(asked: &Asked, recording: &Fields) -> Value {
     let stored = Stored(recording);
-    let (time, path) = (stored.date(0), recording_path(&asked.account, stored.id()));
+    let time = stored.date(0);
+    let path = recording_path(&asked.account, stored.id());
     let base_url = asked.state.service::<BaseUrl>().map(BaseUrl::now).unwrap_or_default();
     json!({
         "sid": sid::of_recording(stored.id()),
