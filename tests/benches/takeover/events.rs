@@ -37,8 +37,8 @@ const HEARD: usize = 20;
 
 /// What one program has heard.
 #[derive(Default)]
-struct Heard {
-    delays_ms: Vec<f64>,
+pub(crate) struct Heard {
+    pub(crate) delays_ms: Vec<f64>,
     bytes: usize,
     notices: usize,
     sampled: Arrivals,
@@ -47,14 +47,14 @@ struct Heard {
 /// When keys of the sampled caller arrived, in microseconds, by the end of the event's ID.
 type Arrivals = BTreeMap<String, u64>;
 
-/// A program that reads all events of calls.
-struct Program {
+/// An application that reads all events of calls.
+pub(crate) struct Subscriber {
     stream: TcpStream,
     heard: JoinHandle<Heard>,
 }
 
-impl Program {
-    fn start(node: &NodeProcess, has_headers: bool) -> Self {
+impl Subscriber {
+    pub(crate) fn start(node: &NodeProcess, has_headers: bool) -> Self {
         let mut stream = TcpStream::connect(node.client.address).unwrap();
         let names = "channel_create,channel_park,channel_answer,dtmf,channel_destroy";
         let path = format!("/v2/events?format=lines&headers={has_headers}&event={names}");
@@ -63,7 +63,7 @@ impl Program {
         Self { stream, heard: spawn(move || read(reader)) }
     }
 
-    fn end(self) -> Heard {
+    pub(crate) fn end(self) -> Heard {
         self.stream.shutdown(Shutdown::Both).unwrap();
         self.heard.join().unwrap()
     }
@@ -141,16 +141,20 @@ pub(crate) fn events(rows: &mut Vec<(String, String)>) {
     KEYS.into_iter().for_each(|keys| measure(keys, rows));
 }
 
+/// How long calls come in.
+pub(crate) fn seconds_or(default: u32) -> u32 {
+    std::env::var("FIPPLE_BENCH_SECONDS").map_or(default, |text| text.parse().unwrap())
+}
+
 fn measure(keys: usize, rows: &mut Vec<(String, String)>) {
-    let seconds = std::env::var("FIPPLE_BENCH_SECONDS").ok().and_then(|text| text.parse().ok());
-    let seconds = seconds.unwrap_or(SECONDS);
+    let seconds = seconds_or(SECONDS);
     let config = Config { wall_clock_at_start_micros: unix_us(), ..Config::default() };
     let switch = TestSwitch::start_with(without_delay(config), 1);
     let cluster = crate::cluster(&[&switch]);
     let ids = cluster.ids();
 
     let listening = (attached(&cluster, &ids, 2) + 1) % 3;
-    let program = Program::start(&cluster.nodes[listening], false);
+    let program = Subscriber::start(&cluster.nodes[listening], false);
     sleep(SETTLE);
     let processor = || cluster.nodes.iter().map(processor_seconds).sum::<f64>();
     let received = |name| cluster.nodes.iter().map(|node| node.counted(name, &[])).sum::<u64>();
@@ -217,7 +221,7 @@ fn quiet(
     assert_eq!(cluster.nodes[2].client.post(&path, drained).unwrap().status, 200);
     sleep(2 * SETTLE);
     let listening = 1 - attached(cluster, ids, 1);
-    let program = Program::start(&cluster.nodes[listening], true);
+    let program = Subscriber::start(&cluster.nodes[listening], true);
     sleep(SETTLE);
     let received = || cluster.nodes[2].counted("fipple_peer_bytes", &["received"]);
     let before = received();

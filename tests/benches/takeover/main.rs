@@ -19,7 +19,7 @@ use serde_json::json;
 use crate::figures::{Spread, load_average, print_table};
 use crate::recorder::Recorder;
 
-mod awake;
+mod designed_rate;
 mod event_size;
 mod events;
 mod figures;
@@ -29,6 +29,8 @@ mod phones;
 mod rabbitmq;
 mod recorder;
 mod registrations;
+mod scheduling;
+mod tap;
 mod tenants;
 
 /// Calls a second, and for how long.
@@ -80,7 +82,7 @@ fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let wanted = |name: &str| arguments.iter().all(|argument| argument == name);
     let mut rows = Vec::new();
-    awake::keep_cores_awake();
+    scheduling::keep_cores_awake();
     println!(
         "{}",
         json!({"load_average": load_average(), "mean_event_bytes": event_size::mean_bytes()})
@@ -94,6 +96,12 @@ fn main() {
     }
     if wanted("core") {
         one_core::calls_on_one_core(&mut rows);
+    }
+    if wanted("call") {
+        one_core::cost_of_a_call(&mut rows);
+    }
+    if wanted("rate") {
+        designed_rate::designed_rate(&mut rows);
     }
     if wanted("registrations") {
         registrations::memory_of_registrations(&mut rows);

@@ -74,7 +74,8 @@ fn documents(account: usize) -> Vec<Value> {
             "1": { "module": "menu", "data": data, "children": {
                 "1": { "module": "hangup" } } } } } } });
     let menus = json!({ "pvt_type": "callflow", "numbers": [MENU], "flow": flow });
-    let play = json!({ "module": "play", "data": { "id": "tone_stream://%(1000,0,440)" } });
+    let tone = json!({ "id": "tone_stream://%(1000,0,440)", "terminators": [] });
+    let play = json!({ "module": "play", "data": tone });
     let announcement = json!({ "pvt_type": "callflow", "numbers": [ANNOUNCEMENT], "flow": play });
     let phones = (0..PHONES_PER_ACCOUNT).map(|place| {
         let Phone { user, password, .. } = phone(account, place);
@@ -157,26 +158,41 @@ fn register(node: &NodeProcess) -> Vec<f64> {
     })
 }
 
-/// The first phone of each account calls a number, at the given rate. Returns the calls of each
-/// switch.
-pub(crate) fn call_in(
-    (switches, accounts): (&[TestSwitch], usize),
-    number: &str,
-    per_second: u32,
-    script: &[Step],
-) -> Vec<Vec<Uuid>> {
-    let (begun, spacing) = (Instant::now(), Duration::from_secs(1) / per_second);
-    let mut calls = vec![Vec::new(); switches.len()];
-    for call in 0..(per_second * RATE_SECONDS) as usize {
-        sleep((begun + spacing * call as u32).saturating_duration_since(Instant::now()));
-        let phone = phone(call % accounts, 0);
-        let mut inbound = InboundCall::new(phone.user.as_str(), number);
-        inbound.script = script.to_vec();
-        let index = call % switches.len();
-        calls[index].push(switches[index].call_from(&phone, inbound));
+/// The first phone of each account calls a number, one after the other.
+pub(crate) struct Traffic<'a> {
+    pub(crate) number: &'a str,
+    pub(crate) per_second: u32,
+    pub(crate) seconds: u32,
+    /// What each caller does.
+    pub(crate) script: &'a [Step],
+}
+
+impl<'a> Traffic<'a> {
+    pub(crate) fn to(number: &'a str, per_second: u32, script: &'a [Step]) -> Self {
+        Self { number, per_second, seconds: RATE_SECONDS, script }
     }
-    wait_until(|| switches.iter().all(|switch| switch.counts().channels == 0));
-    calls
+
+    /// Returns the calls of each switch, once they have ended.
+    pub(crate) fn offer(&self, switches: &[TestSwitch], accounts: usize) -> Vec<Vec<Uuid>> {
+        let begun = Instant::now();
+        let spacing = Duration::from_secs(1) / self.per_second;
+        let mut calls = vec![Vec::new(); switches.len()];
+        for call in 0..(self.per_second * self.seconds) as usize {
+            sleep((begun + spacing * call as u32).saturating_duration_since(Instant::now()));
+            let phone = phone(call % accounts, 0);
+            let mut inbound = InboundCall::new(phone.user.as_str(), self.number);
+            inbound.script = self.script.to_vec();
+            let index = call % switches.len();
+            calls[index].push(switches[index].call_from(&phone, inbound));
+        }
+        wait_until(|| switches.iter().all(|switch| switch.counts().channels == 0));
+        calls
+    }
+}
+
+/// A caller who hangs up a second after the answer.
+pub(crate) fn short_conversation() -> [Step; 2] {
+    [after(0, Act::WaitsForAnswer), after(1_000, Act::HangsUp)]
 }
 
 fn after(ms: u64, act: Act) -> Step {
@@ -230,21 +246,21 @@ pub(crate) fn phones_of_accounts(rows: &mut Vec<(String, String)>) {
     };
     for per_second in [MODEST_RATE_PER_SECOND, RATE_PER_SECOND] {
         let before = processor();
-        let calls = call_in((&switches, ACCOUNTS), ANNOUNCEMENT, per_second, &[]);
+        let calls = Traffic::to(ANNOUNCEMENT, per_second, &[]).offer(&switches, ACCOUNTS);
         let what = format!("call to an announcement: first step, {per_second} calls/s");
         row(&what, first_steps(&calls), before);
     }
 
     let before = processor();
-    let hangs_up = [after(0, Act::WaitsForAnswer), after(1_000, Act::HangsUp)];
-    let calls = call_in((&switches, ACCOUNTS), "102", CONVERSATIONS_PER_SECOND, &hangs_up);
+    let hangs_up = short_conversation();
+    let calls = Traffic::to("102", CONVERSATIONS_PER_SECOND, &hangs_up).offer(&switches, ACCOUNTS);
     let what = format!("call to a phone: first step, {CONVERSATIONS_PER_SECOND} calls/s");
     row(&what, first_steps(&calls), before);
 
     let before = processor();
     let key = || after(300, Act::Presses("1".into()));
     let presses = [after(0, Act::WaitsForAnswer), key(), key(), key()];
-    let calls = call_in((&switches, ACCOUNTS), MENU, MENUS_PER_SECOND, &presses);
+    let calls = Traffic::to(MENU, MENUS_PER_SECOND, &presses).offer(&switches, ACCOUNTS);
     let listed = cluster.nodes[0].data("/v2/cluster/switches").unwrap();
     let attached = |index: usize| listed[index]["attached_to"].as_str().unwrap().to_owned();
     let across = recorders.iter().zip(&calls).enumerate().flat_map(|(index, (recorder, calls))| {
