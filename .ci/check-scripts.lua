@@ -178,6 +178,23 @@ for _, case in ipairs({
   expect(case[1], case[3])
 end
 
+-- A CDR travels as one line, whatever a power cut has left in it.
+write(records .. "/odd.cdr.xml", "<cdr>\n\t<a>\0\r</a>\n\n</cdr>\n")
+expect("records read odd.cdr.xml", "^%+OK\nodd.cdr.xml whole <cdr>\t <a>  </a>\t\t</cdr>\t\n$")
+expect("records delete odd.cdr.xml", "^%+OK\n$")
+
+-- Scripts that are loaded together share their libraries. A later one gets those of an upgrade.
+local real_time, time = os.time, 1
+function os.time() return time end -- luacheck: ignore 122
+local first = dofile(folders.script_dir .. "/fipple_common.lua")
+local shared = first.script("fipple_files.lua")
+assert(first.script("fipple_gateway.lua") ~= first.script("fipple_gateway.lua"))
+assert(Common == first and first.script("fipple_files.lua") == shared)
+time = 2
+first.script("fipple_gateway.lua")
+assert(Common ~= first and first.script("fipple_files.lua") ~= shared)
+os.time = real_time -- luacheck: ignore 122
+
 -- The self-test finds a folder that cannot be listed or written, and each kind of bad script.
 for _, folder in ipairs({ records, storage, recordings }) do
   for _, mode in ipairs({ "300", "500" }) do

@@ -34,6 +34,25 @@ def test_burst_does_not_overspend(tenant, provider):
     assert len(office.check_money(*provider.trunk.received)) >= 3
 
 
+def test_only_a_booking_needs_a_write_once_it_is_copied(tenant, provider):
+    office, switch = tenant(cents=500), provider.switch
+    file = Path(switch.ask("global_getvar storage_dir"), "fipple_credit", office.id)
+
+    def is_copied(text):
+        serial, stored = re.search(r"pot \d+ (\d+) (\d+)", text).groups()
+        return serial == stored
+
+    caller, mobile = office.connect("101", MOBILE)
+    read = f"lua fipple_credit.lua read {office.id} copy"
+    wait_for("a node has copied the hold", lambda: is_copied(switch.ask(read)))
+    assert "\nhold " in file.read_text()
+    assert not is_copied(file.read_text())
+    caller.hang_up()
+    office.check_money(mobile)
+    wait_for("the file is up to date", lambda: is_copied(file.read_text()))
+    assert "\nbooked " not in file.read_text()
+
+
 def test_conference_is_warned(tenant):
     office = tenant(cents=28)
     room = office.add("conferences", member={"join_muted": False})

@@ -40,7 +40,7 @@ local CONFIRM_SECONDS = 15
 local LEAVE_KEY = "D"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local states, misses = Common.realm("fippleagents"), Common.realm("fipplemisses")
 local get = Common.variable_of
 

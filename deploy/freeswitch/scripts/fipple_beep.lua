@@ -14,7 +14,7 @@ local TONE = "tone_stream://v=-15;%(" .. BEEP_MS .. ",0,400)"
 local POLL_MS = 40
 
 local api, uuid = freeswitch.API(), session:get_uuid()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local epoch, done, application = argv[1], argv[2], argv[3] or ""
 
 ---@param name string

@@ -34,7 +34,7 @@ local ASK_SECONDS = 5
 local LOCK_WAIT_MS = 5000
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local folder = api:execute("global_getvar", "storage_dir")
 

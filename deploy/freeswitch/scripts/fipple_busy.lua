@@ -4,7 +4,7 @@
 -- A library, which returns that function. Load it again for each batch of calls.
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable_or_error
 
 -- Applications in which people stay although no node controls their call. fipple_queue.lua runs

@@ -24,7 +24,7 @@ local VERSION = "fipple_carriers 1"
 local USAGE = "-USAGE: fipple_carriers.lua list | put <name> <hex> | delete <name>...\n"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 
 local folder = api:execute("global_getvar", "storage_dir")

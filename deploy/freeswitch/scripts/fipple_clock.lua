@@ -23,7 +23,7 @@ local TIMER_SECONDS_MIN = 2
 local USAGE = "-USAGE: fipple_clock.lua rewind <seconds> <extension> <dialplan> <context>\n"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local now = Common.now
 
 local function rewind_leases(seconds)

@@ -29,7 +29,7 @@ local KEYS_MAX = 8
 local NO_FAILURE = { [""] = true, SUCCESS = true, ORIGINATOR_CANCEL = true, PICKED_OFF = true }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable
 
 local function with_lock(call, action)

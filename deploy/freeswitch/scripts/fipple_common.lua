@@ -1,7 +1,7 @@
 -- What the scripts share: the switch's clock, hash and channels, locks, and hex encoding.
 --
--- fipple_step.lua and fipple_take.lua do without it: they run for every call, and the switch
--- compiles a file each time that it is loaded.
+-- It also sets the global `Common`, so that the other libraries of a run need not load it again.
+-- fipple_take.lua and most steps do without it, because each load costs every call CPU time.
 
 -- About twenty times as long as a lock is normally held.
 local LOCK_WAIT_MS = 500
@@ -9,10 +9,22 @@ local LOCK_WAIT_MS = 500
 local api = freeswitch.API()
 
 local Common = {}
+_G.Common = Common
 
--- Loads another script as a library.
+local loaded = {}
+local loaded_at = os.time()
+
+-- Loads another script as a library. One that `IS_STATELESS` is loaded once for all its users.
 function Common.script(name)
-  return dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
+  -- A run can outlast an upgrade, and a new script needs the new libraries.
+  if os.time() ~= loaded_at then
+    loaded = {}
+    loaded_at = os.time()
+    _G.Common = nil
+  end
+  local library = loaded[name] or dofile(api:execute("global_getvar", "script_dir") .. "/" .. name)
+  loaded[name] = type(library) == "table" and library.IS_STATELESS and library or nil
+  return library
 end
 
 -- The switch's time since 1970. Both return nil while it shuts down.
@@ -137,6 +149,20 @@ end
 function Common.variable_of(uuid, name)
   local value = Common.variable_or_error(uuid, name)
   return value:sub(1, 4) ~= "-ERR" and value or ""
+end
+
+-- The names of the SIP headers that a channel would send or pass on.
+---@param uuid string
+---@return string[]
+function Common.sip_headers(uuid)
+  local dump, names = api:execute("uuid_dump", uuid), {}
+  -- A plain search is several times as fast as a pattern.
+  local _, position = dump:find("\nvariable_sip_h_", 1, true)
+  while position do
+    names[#names + 1] = dump:match("^([^:\n]+):", position + 1)
+    _, position = dump:find("\nvariable_sip_h_", position, true)
+  end
+  return names
 end
 
 -- Sets a variable of any channel. An empty value removes it.

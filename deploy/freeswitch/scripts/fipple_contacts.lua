@@ -8,7 +8,7 @@
 local NOT_REGISTERED = "error/user_not_registered"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Inert = Common.script("fipple_inert.lua")
 
 ---@class Registration
@@ -124,7 +124,7 @@ local function has_other_database()
   return (settings:find('name="odbc%-dsn"') or settings:find('name="dbname"')) ~= nil
 end
 
-local Contacts = {}
+local Contacts = { IS_STATELESS = true }
 
 -- The dial strings, separated by commas.
 ---@param phone string

@@ -58,7 +58,7 @@ local USAGE = "-USAGE: fipple_copies.lua add <name> <content> | replace <name> <
   .. "audio\n"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local hash = Common.realm("fipple_copies")
 local recordings = api:execute("global_getvar", "recordings_dir")

@@ -34,6 +34,7 @@
 --
 --   fipple_open       the pot is open
 --   fipple_busy       it has holds
+--   fipple_stored     the open pot's life and `stored`, if its file has an earlier `stored`
 --   fipple_reads      how often nodes have read the open pot, other than for a copy
 --   fipple_attention  it needs a node: `closed`, `need` or `copy`. An event fipple::credit says so
 --
@@ -65,7 +66,7 @@ local WARNS_SECONDS = 2
 local WARNING = "tone_stream://%(150,100,1400);loops=3"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local hash, exists, now = Common.hash, Common.exists, Common.now
 local unpack = table.unpack or unpack -- luacheck: compat
@@ -93,6 +94,37 @@ local function save_text(account, text)
     os.remove(path)
   end
   assert(os.rename(path .. ".new", path))
+end
+
+-- A pot's text up to `stored`, its life, `stored`, and the rest.
+local PARTS = "^(pot (%d+) %d+ )(%d+)()"
+
+-- That nodes have a copy is worth no write: if a crash loses it, they copy the pot again. A booking
+-- is, because it could reach the ledger a second time.
+---@param account string
+---@param text string
+---@param before string
+local function save_open(account, text, before)
+  local head, life, stored, rest = text:match(PARTS)
+  local old_head, _, _, old_rest = before:match(PARTS)
+  local is_same = head == old_head and text:sub(rest) == before:sub(old_rest)
+  if is_same and not text:find("\nbooked ", 1, true) then
+    hash("insert/fipple_stored", account, life .. " " .. stored)
+  else
+    save_text(account, text)
+  end
+end
+
+---@param account string
+---@return string
+local function load_open(account)
+  local text = load_text(account)
+  local head, life, stored, rest = text:match(PARTS)
+  local noted_life, noted = hash("select/fipple_stored", account):match("^(%d+) (%d+)")
+  if noted and noted_life == life and tonumber(noted) > tonumber(stored) then
+    return head .. noted .. text:sub(rest)
+  end
+  return text
 end
 
 local function timer_group(account, leg, seconds)
@@ -156,7 +188,8 @@ end
 -- `action` gets the pot and whether it is open. It can open the pot by returning the one that
 -- counts from then on. With `only`, it concerns that leg alone: see `Pot.read_for`.
 local function change_locked(account, action, only, new)
-  local before, is_open = load_text(account), hash("select/fipple_open/" .. account) ~= ""
+  local is_open = hash("select/fipple_open/" .. account) ~= ""
+  local before = is_open and load_open(account) or load_text(account)
   local term = tonumber(api:execute("global_getvar", "fipple_term")) or 0
   local on_disk = is_open and only and Pot.read_for(before, only, term, new) or Pot.read(before)
   if is_open and not on_disk then
@@ -184,9 +217,11 @@ local function change_locked(account, action, only, new)
   end
   local text = (on_disk or reopened) and pot:text() or before
   if text ~= before then
-    save_text(account, text)
+    local save = is_open and not reopened and save_open or save_text
+    save(account, text, before)
   end
   if reopened then
+    hash("delete/fipple_stored/" .. account)
     hash("insert/fipple_open/" .. account .. "/1")
   end
   for _, hold in ipairs(pot.holds) do

@@ -15,7 +15,7 @@ local WITHOUT_LEG = { GATEWAY_DOWN = true, INVALID_GATEWAY = true }
 local HOOK_MS, POLL_MS = 2000, 20
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local reports = Common.realm("fipple_reports")
 
 -- An older fipple_standby.lua uses `FINAL` until its call ends.

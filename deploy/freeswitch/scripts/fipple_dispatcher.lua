@@ -26,7 +26,7 @@ local LAMP_MS = 2000
 local ALIVE_MS = 30000
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Agents, Account = Common.script("fipple_agents.lua"), Common.script("fipple_account.lua")
 local Presence, get = Common.script("fipple_presence.lua"), Common.variable_of
 local Prompts, Breakout = Common.script("fipple_prompts.lua"), Common.script("fipple_breakout.lua")

@@ -31,7 +31,7 @@ local VARIABLES = "absolute_codec_string=^^:%s,ignore_early_media=true,originate
   .. ",ignore_display_updates=true,force_transfer_context=fipple_phones,fipple_account=%s,%s=%s"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Link, get = Common.script("fipple_link.lua"), Common.variable_of
 
 -- Has "<mode> <tone>" for each agent's leg and supervisor. It is empty after a crash, so a restored

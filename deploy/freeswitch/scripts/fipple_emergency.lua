@@ -43,7 +43,7 @@ local LEG = "outbound_redirect_fatal=true,media_mix_inbound_outbound_codecs=true
   .. "execute_on_originate_sdp=lua fipple_hold.lua early,codec_string='PCMU,PCMA'"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, now_ms = Common.variable, Common.now_ms
 local Inert = Common.script("fipple_inert.lua")
 

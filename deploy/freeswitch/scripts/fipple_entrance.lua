@@ -8,7 +8,7 @@
 local IDENTITIES = { "sip_P-Preferred-Identity", "sip_P-Asserted-Identity", "sip_Remote-Party-ID" }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Inert, variable = Common.script("fipple_inert.lua"), Common.variable
 local is_new = variable("direction") == "inbound" and variable("fipple_epoch") == ""
 

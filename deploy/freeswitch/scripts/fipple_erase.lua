@@ -12,7 +12,7 @@ local PHONE_PROFILES = { "internal", "internal-ipv6" }
 local SHARED_LOGINS = "fipple_phones.+shared.xml"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local storage = api:execute("global_getvar", "storage_dir")
 for profile in api:execute("global_getvar", "fipple_extra_profiles"):gmatch("internal%-%d+") do

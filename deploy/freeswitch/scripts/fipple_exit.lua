@@ -3,7 +3,7 @@
 --   API: lua fipple_exit.lua leave <uuid>
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Inert = Common.script("fipple_inert.lua")
 
 local REALM = "fipple_exit"

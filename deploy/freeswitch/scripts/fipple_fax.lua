@@ -17,7 +17,7 @@ local VERSION = "fipple_fax 1"
 local RINGS_SECONDS = 60
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local unpack = table.unpack or unpack -- luacheck: compat
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_faxes"
@@ -63,7 +63,7 @@ local function dial(account, places, manner, path, from, ...)
   if api:execute("module_exists", "mod_spandsp") ~= "true" then
     return "failed 0 the switch lacks mod_spandsp"
   end
-  local Dial = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_dial.lua")
+  local Dial = Common.script("fipple_dial.lua")
   local leg, cause = Dial.outside("originate_timeout=" .. RINGS_SECONDS, account, places, { ... })
   return leg and transmit(leg, manner, Dial.from_hex(path), Dial.from_hex(from))
     or "failed 0 " .. cause

@@ -12,7 +12,7 @@
 local VERSION = "fipple_features 1"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Account = Common.script("fipple_account.lua")
 local path_of, parse = Account.path_of, Account.parse
 

@@ -9,7 +9,7 @@ local ENOENT = 2
 -- How long `prune` keeps a file.
 local WEEK_SECONDS = 7 * 86400
 
-local Files = { is_windows = package.config:sub(1, 1) == "\\" }
+local Files = { IS_STATELESS = true, is_windows = package.config:sub(1, 1) == "\\" }
 
 -- A path as an argument of the shell.
 function Files.quoted(path)

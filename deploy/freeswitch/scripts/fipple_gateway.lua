@@ -38,7 +38,7 @@ local REDIRECTS_MAX = 2
 local REDIRECTS_SECONDS = 30 * 86400
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 
 ---@class Gateway

@@ -7,7 +7,7 @@
 local ALWAYS = { diversion = true, identity = true, privacy = true }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
 ---@param list string empty if all are allowed
 ---@param name string
@@ -24,7 +24,7 @@ end
 ---@return string[]
 local function optional_headers(caller)
   local names = {}
-  for name in api:execute("uuid_dump", caller):gmatch("\nvariable_sip_h_([^:\n]+):") do
+  for _, name in ipairs(Common.sip_headers(caller)) do
     names[#names + 1] = not ALWAYS[name:lower()] and name or nil
   end
   return names

@@ -54,7 +54,7 @@ local MATCHED = "rtp_audio_recv_pt"
 local DETOUR = { inactive = "recvonly", recvonly = "inactive", sendonly = "inactive" }
 
 local api, verb, leg = freeswitch.API(), argv[1], argv[2]
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get, set = Common.variable_of, Common.set
 
 ---@param uuid string

@@ -37,7 +37,7 @@ local CONNECTED = "fipple_home_connected"
 local CONSULTATION = "fipple_consultation"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, get = Common.variable, Common.variable_of
 
 -- With this cause, the other switch lets the caller continue in the callflow.

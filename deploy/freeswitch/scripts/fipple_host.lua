@@ -6,7 +6,7 @@
 -- has to name something of that account.
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Home, variable = Common.script("fipple_home.lua"), Common.variable
 local Inert = Common.script("fipple_inert.lua")
 

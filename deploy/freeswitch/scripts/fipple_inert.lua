@@ -10,7 +10,7 @@ local NO_BREAK_SPACE = "\194\160"
 
 local REPLACED = { ["<"] = "(", [">"] = ")", ["{"] = "(", ["}"] = ")", ["\\"] = "/" }
 
-local Inert = {}
+local Inert = { IS_STATELESS = true }
 
 ---@param character string
 ---@return string

@@ -42,7 +42,7 @@ if not session then
 end
 
 local api, uuid = freeswitch.API(), session:get_uuid()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable
 
 local status = api:execute("sofia", "xmlstatus gateway " .. variable("sip_gateway_name"))
@@ -93,7 +93,7 @@ end
 local function fit_headers()
   local configured, copied = (" " .. table.concat(argv, " ") .. " "):lower(), {}
   local caller = variable("originating_leg_uuid")
-  for name in api:execute("uuid_dump", uuid):gmatch("\nvariable_sip_h_([^:\n]+):") do
+  for _, name in ipairs(Common.sip_headers(uuid)) do
     local value, rank = variable("sip_h_" .. name), position(COPIED, name:lower())
     local bytes = #name + #value + #": \r\n"
     if rank and not configured:find(" " .. name:lower() .. " ", 1, true)

@@ -18,7 +18,7 @@ local RECORDED = "sip_info_h_X-fipple-recorded"
 local RECORDED_BEYOND = "sip_info_h_X-fipple-recorded-beyond"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get, set = Common.variable_of, Common.set
 
 -- The header that a leg between switches receives, and the one that it sends; nil for other legs.

@@ -32,7 +32,7 @@ local REPORT_WAIT_SECONDS = 22
 local SENT_KEPT_SECONDS = 600
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local to_hex, from_hex = Common.to_hex, Common.from_hex
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_messages"

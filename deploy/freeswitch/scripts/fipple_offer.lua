@@ -21,7 +21,7 @@ local WITHOUT_MEDIA = {
 }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable
 
 local Offer = {}

@@ -20,7 +20,7 @@ local KEPT_MS = 86400000
 local EMERGENCY_KEPT_MS = 3600000
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local hash = Common.realm(REALM)
 
 local function read(gateway)

@@ -45,7 +45,7 @@ local DIALLED, ABROAD_KEPT_SECONDS = "fipple_outside", 900
 local NO_CREDIT = "FACILITY_NOT_SUBSCRIBED"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local hash, exists, now_ms = Common.hash, Common.exists, Common.now_ms
 
 -- Takes one of so many places, and returns it with its holder. `is_over` says whether another
@@ -284,7 +284,7 @@ function Outside:watch(uuid, gateway, seconds, variables)
     -- mod_sofia reports early media just before it has the codec, so the caller can miss that.
     Common.script("fipple_offer.lua").prepare("bridge", true)
   end
-  variables[#variables + 1] = "execute_on_answer_fipple=sched_cancel fipple-ring-" .. uuid
+  variables[#variables + 1] = "api_on_answer_rings=sched_del fipple-ring-" .. uuid
   variables[#variables + 1] = "api_on_pre_answer_fipple=luarun fipple_silence.lua " .. uuid
   session:setVariable("bridge_early_media", "")
   session:setVariable("hangup_after_bridge", "")

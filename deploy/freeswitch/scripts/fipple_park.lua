@@ -41,7 +41,7 @@ local PARKING_LOOKS_MAX, PARKING_LOOK_MS = 40, 50
 local EMPTY_TONE = "tone_stream://%(275,10,600);%(275,100,300)"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Link, variable = Common.script("fipple_link.lua"), Common.variable_of
 
 -- Who is at a place, and where somebody is.

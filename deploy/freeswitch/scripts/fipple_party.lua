@@ -24,7 +24,7 @@ local CROSSING_MS = 1000
 local IGNORES_UPDATES = "ignore_display_updates"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Link, get, set = Common.script("fipple_link.lua"), Common.variable_of, Common.set
 local Inert = Common.script("fipple_inert.lua")
 

@@ -26,7 +26,7 @@ local USAGE = "-USAGE: fipple_phones.lua add <account> <offset> <hex> | end <acc
 local USER_MAX_BYTES = 300
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 
 local function read(path)

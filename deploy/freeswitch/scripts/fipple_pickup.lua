@@ -24,7 +24,7 @@ local HANDOVER_MS = 3000
 local LOOKS_MAX, LOOK_MS = 5, 200
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get = Common.variable_of
 
 -- Whether this call is the first to pick up the caller. Until the bridge stands, a second

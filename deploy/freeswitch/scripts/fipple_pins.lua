@@ -20,7 +20,7 @@ local PATIENCE_SECONDS = 20
 local KEPT_SECONDS = 86400
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local now, hash = Common.now, Common.realm("fipplepins")
 
 -- Otherwise, many calls could try a PIN each at the same moment.

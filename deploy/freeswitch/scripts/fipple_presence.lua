@@ -32,7 +32,7 @@ local LINK_PROFILES = {
 local CHANNEL_STATES = { early = "CS_ROUTING", confirmed = "CS_EXECUTE", terminated = "CS_HANGUP" }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 -- By realm or account ID, the account. By address, the state and the switch of a phone elsewhere.
 local accounts, elsewhere = Common.realm("fipplerealms"), Common.realm("fipplelamps")
 

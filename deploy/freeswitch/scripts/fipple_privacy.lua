@@ -13,7 +13,9 @@ local ANONYMOUS = { anonymous = true, private = true, restricted = true, withhel
 local PRIVATE = { id = true, user = true, header = true }
 local MODES = { full = "full", yes = "full", name = "name", number = "number", uri = "number" }
 
-local Inert = dofile(freeswitch.API():execute("global_getvar", "script_dir") .. "/fipple_inert.lua")
+local api = freeswitch.API()
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Inert = Common.script("fipple_inert.lua")
 
 -- Returns full, name, number or nil.
 local function mode_of(variable)

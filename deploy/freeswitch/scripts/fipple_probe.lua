@@ -29,7 +29,7 @@ local PACKETS_MIN = 10
 local KEPT_SECONDS = 600
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local script, now_ms, hash = Common.script, Common.now_ms, Common.realm("fipple_probes")
 local unpack = table.unpack or unpack -- luacheck: compat

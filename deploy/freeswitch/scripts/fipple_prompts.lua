@@ -26,7 +26,7 @@ local STOCK = {
 }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
 ---@param path string
 ---@return boolean

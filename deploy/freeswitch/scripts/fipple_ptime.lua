@@ -19,7 +19,7 @@ local PACKETS_MIN = 8
 local SHORTER = 0.85
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
 ---@param leg string
 ---@return integer packets

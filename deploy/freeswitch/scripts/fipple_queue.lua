@@ -40,7 +40,7 @@ local WAITS_MAX_BYTES = 2000
 local NATIONAL_DIGITS_MIN = 8
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Agents, Home = Common.script("fipple_agents.lua"), Common.script("fipple_home.lua")
 local Features, variable = Common.script("fipple_features.lua"), Common.variable
 local unpack = table.unpack or unpack -- luacheck: compat

@@ -61,7 +61,7 @@ local RECORDED_THERE = "sip_info_h_X-fipple-recorded"
 local RECORDED_BEYOND = "sip_info_h_X-fipple-recorded-beyond"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get = Common.variable_of
 
 local function set(legs, name, value)

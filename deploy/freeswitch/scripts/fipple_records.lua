@@ -40,10 +40,16 @@ local FILE_MAX_BYTES = 512 * 1024
 -- Keeps the answer small enough not to delay the events on the same connection.
 local ANSWER_MAX_BYTES = 1024 * 1024
 
+-- All but the line break. After a power failure, a file can contain zeros.
+local OTHER_CONTROLS = { "\127" }
+for byte = 0, 31 do
+  OTHER_CONTROLS[#OTHER_CONTROLS + 1] = byte ~= 10 and string.char(byte) or nil
+end
+
 local USAGE = "-USAGE: fipple_records.lua list <number> | read <name>... | delete <name>...\n"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 
 local function folder()
@@ -80,6 +86,29 @@ local function list(limit)
   return "+OK\n" .. table.concat(names)
 end
 
+-- Replaces line breaks, and the other control characters by spaces. A pattern would take six times
+-- as long as these plain searches.
+---@param content string
+---@param line_end string
+---@return string
+local function as_one_line(content, line_end)
+  local lines, from = {}, 1
+  repeat
+    local to = content:find("\n", from, true)
+    lines[#lines + 1] = content:sub(from, (to or 0) - 1)
+    from = to and to + 1
+  until not to
+  for _, byte in ipairs(OTHER_CONTROLS) do
+    if content:find(byte, 1, true) then
+      for index, line in ipairs(lines) do
+        lines[index] = line:gsub("%c", " ")
+      end
+      break
+    end
+  end
+  return table.concat(lines, line_end)
+end
+
 local function read_file(path)
   local content, problem = Files.read(path, function(file) return file:read(FILE_MAX_BYTES) end)
   if not content then
@@ -87,12 +116,11 @@ local function read_file(path)
   end
   if path:sub(-4) == ".xml" then
     local state = content:find("\n</cdr>", -8, true) and "whole " or "part "
-    return state .. content:gsub("%c", function(byte) return byte == "\n" and "\t" or " " end)
+    return state .. as_one_line(content, "\t")
   end
   -- mod_json_cdr ends each file with a line break.
   local state = content:sub(-1) == "\n" and "whole " or "part "
-  -- After a power failure, a file can contain zeros.
-  return state .. content:gsub("%c", " ")
+  return state .. as_one_line(content, " ")
 end
 
 local function read(path, names)

@@ -30,7 +30,7 @@ local AWAIT_MAX_MS = 600000
 local MUSIC_REPEATS = 120
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get, quoted = Common.variable_of, Common.sql_string
 
 local function encoded(text)

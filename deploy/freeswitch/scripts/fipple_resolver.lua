@@ -67,7 +67,7 @@ local FAMILIES, FAMILY_KEPT_SECONDS, FAMILY_RECENT_SECONDS = "fipple_families", 
 local OTHER_FAMILY = { ipv4 = "ipv6", ipv6 = "ipv4" }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Gateway = Common.script("fipple_gateway.lua")
 local read, find, remembered = Gateway.read, Gateway.find, Gateway.remembered
 

@@ -14,7 +14,7 @@ local PATIENCE_MS = 25000
 local ASKS_EVERY_MS, LOOKS_EVERY_MS = 1000, 20
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, from_hex = Common.variable, Common.from_hex
 local uuid, caller = session:get_uuid(), argv[1]
 

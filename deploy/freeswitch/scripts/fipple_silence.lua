@@ -9,7 +9,7 @@ local POLL_MS = 100
 local MEDIA_WAIT_MS = 1000
 
 local api, leg = freeswitch.API(), argv[1]
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get = Common.variable_of
 
 -- False after the answer and the hangup.

@@ -22,7 +22,7 @@ local WHILE_RECORDING = { record_indication = "", record_sample_rate = "8000",
   record_fill_cng = "true", playback_terminator_used = "" }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable
 
 -- `record` ends after one kind of silence, so it runs again while the caller has yet to begin.

@@ -16,7 +16,7 @@
 local POLL_MS = 100
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local script, exists, now = Common.script, Common.exists, Common.now
 local get, set = Common.variable_of, Common.set
 

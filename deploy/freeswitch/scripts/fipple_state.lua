@@ -30,7 +30,7 @@ local TABLES = {
 local GRACE_SECONDS = 300
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local quoted = Common.sql_string
 local domain = api:execute("global_getvar", "domain")
 for profile in api:execute("global_getvar", "fipple_extra_profiles"):gmatch("internal%-%d+") do

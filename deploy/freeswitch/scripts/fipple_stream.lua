@@ -48,7 +48,7 @@ local TOO_LONG, MOVES = "ALLOTTED_TIMEOUT", "MEDIA_TIMEOUT"
 local LOOK_MS = 100
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local of_call = Common.variable_or_error
 local command, ticket = argv[1], argv[2]
 

@@ -14,7 +14,7 @@ local PROBE_INTERVAL_SECONDS = 10
 local GRACE_SECONDS = 10
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Tls = Common.script("fipple_tie_tls.lua")
 
 -- For each peer without TLS: when a probe got through, or "restarted".

@@ -27,7 +27,7 @@ local STALLED_RETRIES = 3
 local ESTABLISHED = ": %S+ (%S+) 01 %S+ %S+ (%x+) +%d+ +(%d+)[^\n]*"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 
 local function global_var(name)

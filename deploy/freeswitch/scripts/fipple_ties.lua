@@ -57,7 +57,7 @@ local IPV6_PROFILE = "external-ipv6"
 local SRTP = "rtp_secure_media=mandatory:AES_CM_128_HMAC_SHA1_80"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local Tls = Common.script("fipple_tie_tls.lua")
 local folder = api:execute("global_getvar", "storage_dir")

@@ -15,7 +15,7 @@ local FOR_CARRIER = {
 }
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Home = Common.script("fipple_home.lua")
 
 local function is_for_carrier(assignment)

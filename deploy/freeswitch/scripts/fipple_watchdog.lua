@@ -44,7 +44,7 @@ local USAGE = "-USAGE: fipple_watchdog.lua "
   .. "<node> <lease seconds> <extension> [<dialplan> [<context>]]\n"
 
 local api = freeswitch.API()
-local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Common = Common or dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local hash, now, words_from = Common.hash, Common.now, Common.words_from
 
 local function is_name(text)
