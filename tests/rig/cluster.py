@@ -14,6 +14,9 @@ NODES = ["a", "b", "c"]
 # How long a change takes to reach the nodes of an older release, which cannot confirm it.
 SPREADS_S = 1
 
+# Switches call each other at any time. If one dies meanwhile, the other hangs up within 30 s.
+PROBE_NUMBER = "fipple~echo"
+
 
 class Cluster(Machines):
     """`nodes` has those that run, by name. `fipple` is the binary for the next ones that start."""
@@ -103,8 +106,9 @@ class Cluster(Machines):
         return self.name(attached[0]) if attached and attached[0] else None
 
     def calls(self):
-        """All channels."""
-        return self.at().ask("GET", "/v2/channels")
+        """All channels, except for the probes' calls between switches."""
+        channels = self.at().ask("GET", "/v2/channels")
+        return [it for it in channels if it["destination_number"] != PROBE_NUMBER]
 
     def owner(self, number):
         """The node that owns the call to a number."""

@@ -6,6 +6,7 @@ import re
 import shutil
 import socket
 
+from rig.cluster import PROBE_NUMBER
 from rig.freeswitch import give_keys
 from rig.rest import Rest
 from rig.stock_switch import stock_configuration
@@ -49,7 +50,7 @@ class Pbx:
     def legs(self):
         """The names of its channels, except for the test calls between switches."""
         rows = json.loads(self.api("show channels as json")).get("rows", [])
-        return [row["name"] for row in rows if row["dest"] != "fipple~echo"]
+        return [row["name"] for row in rows if row["dest"] != PROBE_NUMBER]
 
     def request(self, method, path, body=None, headers=None):
         """Returns the status and the body. Without other headers, it sends the admin key."""
