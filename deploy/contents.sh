@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the Debian package and the tarball contain besides the binary. For use in the top folder.
+# What the packages contain, and how it is packed. For use in the top folder.
 
 version() { sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1; }
 
@@ -26,3 +26,23 @@ copy_manual() { copy "$1" {ARCHITECTURE,CHANGELOG,CONTRIBUTING,README}.md docs; 
 copy_deployment() (
     cd deploy && copy "$@" freeswitch grafana prometheus proxy speech taxes
 )
+
+# split_symbols OBJCOPY BINARY STRIPPED: moves the symbols to STRIPPED.debug, where backtraces,
+# debuggers and profilers look for them.
+split_symbols() {
+    mkdir -p "${3%/*}"
+    "$1" --only-keep-debug "$2" "$3.debug"
+    chmod 644 "$3.debug"
+    # The old file may be running.
+    "$1" --strip-all --add-gnu-debuglink="$3.debug" "$2" "$3.new"
+    mv "$3.new" "$3"
+}
+
+# pack FOLDER ARCHIVE
+pack() {
+    # Renamed when complete, so that an interrupted run does not leave half an archive.
+    tar --create --numeric-owner --owner=0 --group=0 --mode=go+rX,go-w --sort=name \
+        --mtime="@$SOURCE_DATE_EPOCH" --directory "${1%/*}" "${1##*/}" |
+        gzip -9n >"$2.part"
+    mv "$2.part" "$2"
+}

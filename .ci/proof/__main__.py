@@ -67,12 +67,11 @@ def builds(options: argparse.Namespace, target: Path) -> dict[str, str]:
     """Puts the binaries into the environment. Returns the command for each that must be built."""
     cargo, old = "cargo build --locked", PREVIOUS_RELEASE
     sweep = f"{cargo} --profile sweep --package fipple-simulation --bin fipple-sim"
-    release = f"{cargo} --release --package fipple && {cargo} --release --bin fipple-sim"
     binaries = [
         ("BINARY", options.fipple, "debug/fipple", "bash .ci/run build"),
         ("SIMULATOR", options.simulator, "sweep/fipple-sim", sweep),
         ("PREVIOUS", options.previous, f"{old}/fipple", f'{TASKS} previous {old} "$PREVIOUS"'),
-        ("RELEASE", options.fipple, "release/fipple", release),
+        ("RELEASE", options.fipple, "shipped/fipple", "deploy/dist && deploy/dist fipple-sim"),
     ]
     commands = {}
     for variable, given, path, build in binaries:
