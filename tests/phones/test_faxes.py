@@ -81,6 +81,8 @@ def test_there_and_back(cluster, account, far, mail, has_t38):
     fax = account.ask("GET", "faxes/inbox")[0]
     assert (fax["from_number"], fax["to_number"], fax["pages"]) == (MACHINE, number, 1), fax
     cluster.settle()
+    # A node that has just restarted may still be fetching what was written while it was down.
+    account.wait_until_applied()
     check_page(cluster.ask("a", "GET", f"{path}/inbox/{fax['id']}/attachment"))
     [message] = wait_for("the email arrives", lambda: mail.emails, 90)
     assert message["Subject"] == "Fax from City Lab (312) 555-0188"
