@@ -33,7 +33,7 @@ def rows(*command):
     text = fipple("help", *command)
     usage = re.search(r"(?m)^Usage: (.*)", text)[1]
     if not re.search(r"<[A-Z]+>$", usage) or not any(groups(text)):
-        flags = re.findall(r"(?m)^  (?:-\w,|   ) (--[\w-]+)", text)
+        flags = re.findall(r"(?m)^  (?:-\w,|   ) (--[\w-]+)", text.split("\nExamples:")[0])
         flags = [it for it in flags if it not in (*COMMON_FLAGS, *usage.split())]
         usage = re.sub(r" \[(OPTIONS|COMMAND)]|[<>]", "", usage)
         yield [f"`{usage}`", " ".join(text.split("\n\n")[0].split()), codes(flags)]
