@@ -45,7 +45,7 @@ def is_prompt(call):
     return call.status == 200 and call.final_ms < ANSWERED_MS
 
 
-@pytest.mark.parametrize("name", ["fipple", "stock"])
+@pytest.mark.parametrize("name", ["fipple", "tuned"])
 def test_conversations(start, name):
     [switch] = start(name)
     warm_up([switch])
@@ -59,7 +59,7 @@ def test_conversations(start, name):
             break
 
 
-@pytest.mark.parametrize("name", ["fipple", "stock"])
+@pytest.mark.parametrize("name", ["fipple", "tuned"])
 def test_calls_per_second(start, name):
     [switch] = start(name)
     warm_up([switch])

@@ -1,4 +1,4 @@
-"""What an office's three-minute calls cost, beside stock FreeSWITCH. All kinds count equally.
+"""What an office's three-minute calls cost, beside a tuned FreeSWITCH. All kinds count equally.
 
 fipple's figures include its node and keeper. Each call is set up and ended, but talks only for
 seconds: the rest of its three minutes costs what those did.
@@ -11,14 +11,14 @@ import time
 
 from cost.benchmark_calls import COLLECTED_SECONDS
 from cost.contenders import cpu_seconds
-from cost.offices import CALLED, MAIN_NUMBER, FippleOffice, StockOffice
+from cost.offices import CALLED, MAIN_NUMBER, FippleOffice, TunedOffice
 from rig.hearing import hears, talk
 from rig.quirks import Quirks
 from rig.waiting import wait_for
 
 CALL_SECONDS, MEASURED_SECONDS, IDLE_SECONDS = 180, 8, 20
 
-# More would leave no CPU time for the parties while stock transcodes Opus.
+# More would leave no CPU time for the parties if a switch transcodes Opus.
 CALLS = 6
 
 # What each kind of phone offers. The trunk has only G.711.
@@ -80,7 +80,7 @@ def measure(offices, place, idle):
 
 
 def test_office_mix(start, options):
-    offices = [it.open() for it in start("fipple", "stock", fipple=FippleOffice, stock=StockOffice)]
+    offices = [it.open() for it in start("fipple", "tuned", fipple=FippleOffice, tuned=TunedOffice)]
     # The first calls load scripts, prompts and rates.
     for place in internal, outbound, menu:
         for caller, called in map(place, offices):
@@ -93,11 +93,11 @@ def test_office_mix(start, options):
         for one in offices:
             one.caller.quirks = one.called.quirks = Quirks(PHONES[phones])
         rows.setdefault(f"{place.__name__}, {phones}", []).append(measure(offices, place, idle))
-    print(f"\nCPU time of a call in ms, at a load of {os.getloadavg()[0]:.1f}: fipple, stock")
+    print(f"\nCPU time of a call in ms, at a load of {os.getloadavg()[0]:.1f}: fipple, tuned")
     medians = []
     for name, runs in rows.items():
-        (own, codecs), (stock, stock_codecs) = map(statistics.median_low, zip(*runs, strict=True))
-        medians.append((own, stock))
-        print(f"  {name:16}{own:7.0f}{stock:7.0f}{own / stock:6.2f}  {codecs}, {stock_codecs}")
-    own, stock = map(statistics.mean, zip(*medians, strict=True))
-    print(f"  {'the mix':16}{own:7.0f}{stock:7.0f}{own / stock:6.2f}")
+        (own, codecs), (tuned, tuned_codecs) = map(statistics.median_low, zip(*runs, strict=True))
+        medians.append((own, tuned))
+        print(f"  {name:16}{own:7.0f}{tuned:7.0f}{own / tuned:6.2f}  {codecs}, {tuned_codecs}")
+    own, tuned = map(statistics.mean, zip(*medians, strict=True))
+    print(f"  {'the mix':16}{own:7.0f}{tuned:7.0f}{own / tuned:6.2f}")

@@ -66,17 +66,19 @@ class Stock:
         self.switch.stop()
 
 
-class Quiet(Stock):
-    """The same without its debug log."""
+class Tuned(Stock):
+    """The same without its debug log. A caller gets the trunk's codec, which saves transcoding."""
 
     def configure(self):
         super().configure()
         self.switch.edit(
             "autoload_configs/switch.conf.xml", '(?<="loglevel" value=")debug', "warning"
         )
+        inherit = '<action application="set" data="inherit_codec=true"/>\n'
+        self.switch.edit("dialplan/default/01_telco.xml", "(?=<action )", inherit)
 
 
-class Bare(Quiet):
+class Bare(Tuned):
     """A dialplan that only bridges, and no CDRs."""
 
     def configure(self):
@@ -142,4 +144,4 @@ class Previous(Fipple):
     binary = PREVIOUS
 
 
-KINDS = {"fipple": Fipple, "stock": Stock, "quiet": Quiet, "bare": Bare}
+KINDS = {"fipple": Fipple, "stock": Stock, "tuned": Tuned, "bare": Bare}

@@ -1,6 +1,6 @@
 """The contenders as small offices: a main number with a menu, and parties that judge audio."""
 
-from cost.contenders import Fipple, Stock
+from cost.contenders import Fipple, Tuned
 from rig.media import STUDIO
 from rig.peer import Peer
 from rig.tenant import step
@@ -33,7 +33,7 @@ class Office:
         return self
 
 
-class StockOffice(Office, Stock):
+class TunedOffice(Office, Tuned):
     def configure(self):
         super().configure()
         self.switch.edit("vars.xml", r"(?<=external_sip_port=)\d+", "5080")
