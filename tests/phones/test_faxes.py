@@ -2,6 +2,9 @@
 
 import contextlib
 import json
+import os
+import signal
+import time
 from pathlib import Path
 
 import pytest
@@ -17,13 +20,19 @@ pytestmark = [pytest.mark.freeswitch, pytest.mark.group("faxes"), pytest.mark.ne
 
 MACHINE = "+13125550188"
 
+# The gateway in front of a real fax machine has one too.
+BUFFER = ("jitterbuffer", "200:200")
+
+# How late the machine's packets are, once a second.
+JITTER_S = 0.06
+
 
 @contextlib.contextmanager
 def machine(far, file, has_t38):
     """Lets the second switch receive a fax into a file."""
     dialplan = Path(far.ask("global_getvar conf_dir"), "dialplan/public/00_a_fax_machine.xml")
     t38 = f"fax_enable_t38={has_t38} fax_enable_t38_request={has_t38}".lower()
-    actions = [("multiset", t38), ("answer", ""), ("rxfax", file), ("hangup", "")]
+    actions = [("multiset", t38), ("answer", ""), BUFFER, ("rxfax", file), ("hangup", "")]
     dialplan.write_text(f"<include>\n{extension('.?' + MACHINE[1:], actions)}</include>\n")
     try:
         far.ask("reloadxml")
@@ -34,7 +43,7 @@ def machine(far, file, has_t38):
 
 
 def kill_during_fax(cluster, far, victims):
-    """Kills nodes when the fax has begun. Returns whether it goes as T.38."""
+    """Kills nodes when the fax has begun, and adds jitter. Returns whether it goes as T.38."""
 
     def channel():
         rows = json.loads(far.ask("show channels as json")).get("rows", [])
@@ -45,10 +54,13 @@ def kill_during_fax(cluster, far, victims):
     seen = set()
 
     def has_ended():
+        os.kill(far.process, signal.SIGSTOP)
+        time.sleep(JITTER_S)
+        os.kill(far.process, signal.SIGCONT)
         seen.add(far.ask(f"uuid_getvar {uuid} has_t38"))
         return not channel()
 
-    wait_for("the fax ends", has_ended, 120)
+    wait_for("the fax ends", has_ended, 120, pause_s=1)
     return "true" in seen
 
 
@@ -73,6 +85,7 @@ def test_there_and_back(cluster, account, far, mail, has_t38):
     fax = wait_for("the fax is in the outbox", result, 60)
     assert (fax["status"], fax["pages"], fax["attempts"]) == ("completed", 1, 1), fax
     settings += f",origination_caller_id_number={MACHINE}"
+    settings += f",execute_on_answer='{' '.join(BUFFER)}'"
     call = f"sofia/external/{number}@{cluster.switch.external}"
     far.ask(f"bgapi originate {{{settings}}}{call} &txfax({file})")
     was_t38.append(kill_during_fax(cluster, far, lambda: {cluster.attached(), "b"}))

@@ -6,6 +6,9 @@
 -- About twenty times as long as a lock is normally held.
 local LOCK_WAIT_MS = 500
 
+-- T.30 waits three seconds for a response, so this much delay does no harm.
+local FAX_BUFFER_MS = 200
+
 local api = freeswitch.API()
 
 local Common = {}
@@ -175,6 +178,13 @@ end
 function Common.early_media_hook(leg)
   local hook = "api_on_sip_extra_headers_sdp lua fipple_hold.lua response "
   return "uuid_setvar " .. leg .. " " .. hook .. leg
+end
+
+-- Gives an answered leg a fixed jitter buffer. Without one, the switch fills in for a late packet
+-- and then plays it too, so a fax modem loses its timing. T.38 bypasses the buffer.
+---@param uuid string
+function Common.prepare_for_fax(uuid)
+  api:execute("uuid_jitterbuffer", ("%s %d:%d"):format(uuid, FAX_BUFFER_MS, FAX_BUFFER_MS))
 end
 
 -- The leg itself, or the one at the other end of its loopback.

@@ -51,6 +51,7 @@ local function transmit(leg, manner, path, from)
   for variable, value in pairs(settings) do
     leg:setVariable(variable, value)
   end
+  Common.prepare_for_fax(leg:get_uuid())
   leg:execute("txfax", path)
   local pages = tonumber(leg:getVariable("fax_document_transferred_pages")) or 0
   local is_sent, result = leg:getVariable("fax_success") == "1", leg:getVariable("fax_result_text")
