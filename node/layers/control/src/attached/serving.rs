@@ -11,7 +11,8 @@ use fipple_protocol::esl::{Command, EventFormat};
 use fipple_protocol::gate::GateMessage;
 use fipple_protocol::limits::GATE_ANSWER_MS;
 use fipple_protocol::peer::Refusal;
-use futures_util::future::join_all;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep};
 
 use super::appoint::keep_calls_owned;
@@ -214,6 +215,8 @@ async fn keep(
     let api = SwitchApi(attachment.clone());
     let services = switch.services.iter();
     let services = services.map(|service| service.serve(&switch.config.name, api.clone()));
+    // `join_all` would poll every service whenever one of them, or any branch below, has work.
+    let services: FuturesUnordered<_> = services.collect();
     let ended = |what: &str| Loss::new(SwitchTrouble::Unusable, format_args!("{what} has ended"));
     tokio::select! {
         biased;
@@ -227,7 +230,7 @@ async fn keep(
             ended("the task that assigns owners")
         }
         () = watch_owners(switch.clone()) => ended("the task that looks after call owners"),
-        _ = join_all(services) => ended("the work of other modules"),
+        _ = services.count() => ended("the work of other modules"),
         () = scripts_are_installed(switch, attachment) => {
             Loss::new(
                 SwitchTrouble::Unusable,
