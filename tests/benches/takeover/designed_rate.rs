@@ -49,8 +49,7 @@ pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
     let resident_mb = memory_mb(node, "VmHWM");
 
     let count = calls.concat().len();
-    let heard = subscriber.end();
-    let events = heard.delays_ms.len();
+    let events = subscriber.end().delays_ms.len();
     let events_lost = (count * (DIGITS + OTHER_EVENTS)).saturating_sub(events);
     let waits = recorders.iter().zip(&calls).flat_map(|(it, calls)| it.to_first_step(calls));
     let waits: Vec<_> = waits.collect();
@@ -68,7 +67,6 @@ pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
         "events_of_the_switches": node.counted("fipple_switch_events", &[]),
         "events_heard": events,
         "events_lost": events_lost,
-        "event_ms": Spread::of(heard.delays_ms).to_json(),
         "first_step_ms": whole.to_json(),
         "node_share_ms": share.to_json(),
         "node_cores": cpu_seconds / f64::from(seconds),

@@ -36,6 +36,7 @@ struct Waiting {
 /// Follows the lines of one direction of a connection.
 struct Listener {
     calls: Arc<Mutex<Calls>>,
+    is_from_node: bool,
     is_in_park_event: bool,
 }
 
@@ -47,8 +48,9 @@ impl Tap {
         spawn(move || {
             for node in socket.incoming().flatten() {
                 let Ok(switch) = TcpStream::connect(switch) else { return };
-                for (from, to) in [(&node, &switch), (&switch, &node)] {
-                    let listener = Listener { calls: Arc::clone(&calls), is_in_park_event: false };
+                for (from, to, is_from_node) in [(&node, &switch, true), (&switch, &node, false)] {
+                    let calls = Arc::clone(&calls);
+                    let listener = Listener { calls, is_from_node, is_in_park_event: false };
                     let from = from.try_clone().unwrap();
                     let to = to.try_clone().unwrap();
                     spawn(move || relay(from, to, listener));
@@ -87,8 +89,18 @@ fn relay(mut from: TcpStream, mut to: TcpStream, mut listener: Listener) {
     let _closed_already = to.shutdown(Shutdown::Both);
 }
 
+/// A command need not begin a line, because the body of the one before has no line break.
+fn after<'a>(line: &'a [u8], command: &[u8]) -> Option<&'a [u8]> {
+    let start = memchr::memmem::find(line, command)?;
+    Some(&line[start + command.len()..])
+}
+
 impl Listener {
     fn see(&mut self, line: &[u8], now: Instant) {
+        if self.is_from_node { self.see_command(line, now) } else { self.see_switch(line, now) }
+    }
+
+    fn see_switch(&mut self, line: &[u8], now: Instant) {
         if let Some(name) = line.strip_prefix(b"Event-Name: ") {
             self.is_in_park_event = name == b"CHANNEL_PARK";
         } else if self.is_in_park_event
@@ -96,24 +108,25 @@ impl Listener {
         {
             let call = Waiting { parked: now, claimed: None, at_switch: Duration::ZERO };
             self.calls.lock().unwrap().waiting.insert(uuid.to_vec(), call);
-        } else if let Some(words) = line.strip_prefix(b"api lua fipple_") {
-            let mut calls = self.calls.lock().unwrap();
+        } else if let Some(uuid) = line.strip_prefix(b"+OK ").and_then(|it| it.strip_suffix(b" 1"))
+            && let Some(call) = self.calls.lock().unwrap().waiting.get_mut(uuid)
+        {
+            call.at_switch = call.claimed.map_or(Duration::ZERO, |claimed| now - claimed);
+        }
+    }
+
+    fn see_command(&self, line: &[u8], now: Instant) {
+        let mut calls = self.calls.lock().unwrap();
+        if let Some(words) = after(line, b"api lua fipple_") {
             for uuid in words.split(|byte| *byte == b' ').filter_map(|it| it.strip_suffix(b":1")) {
                 if let Some(call) = calls.waiting.get_mut(uuid) {
                     call.claimed.get_or_insert(now);
                 }
             }
-        } else if let Some(uuid) = line.strip_prefix(b"+OK ").and_then(|it| it.strip_suffix(b" 1"))
+        } else if let Some(call) = after(line, b"sendmsg ").and_then(|it| calls.waiting.remove(it))
         {
-            if let Some(call) = self.calls.lock().unwrap().waiting.get_mut(uuid) {
-                call.at_switch = call.claimed.map_or(Duration::ZERO, |claimed| now - claimed);
-            }
-        } else if let Some(uuid) = line.strip_prefix(b"sendmsg ") {
-            let mut calls = self.calls.lock().unwrap();
-            if let Some(call) = calls.waiting.remove(uuid) {
-                let share = (now - call.parked).saturating_sub(call.at_switch);
-                calls.shares_ms.push(share.as_secs_f64() * 1e3);
-            }
+            let share = (now - call.parked).saturating_sub(call.at_switch);
+            calls.shares_ms.push(share.as_secs_f64() * 1e3);
         }
     }
 }
