@@ -1,5 +1,8 @@
 //! Runs one node at the rate that fipple was designed for, with CDRs and a subscriber.
 
+use std::fs;
+use std::path::PathBuf;
+use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use fipple_emulator::far_end::{Act, Step};
@@ -9,10 +12,10 @@ use serde_json::json;
 use crate::events::{Subscriber, seconds_or};
 use crate::figures::{Spread, load_average, memory_mb, processor_seconds};
 use crate::one_core::{ACCOUNTS, open_accounts};
-use crate::phones::{ANNOUNCEMENT, Traffic, switches_with_phones, wait_until_idle};
+use crate::phones::{ANNOUNCEMENT, Traffic, switches_with_phones};
 use crate::recorder::Recorder;
 use crate::tap::Tap;
-use crate::{RATE_PER_SECOND, SWITCHES};
+use crate::{PATIENCE, RATE_PER_SECOND, SETTLE, SWITCHES};
 
 const SECONDS: u32 = 600;
 
@@ -20,8 +23,6 @@ const SECONDS: u32 = 600;
 const DIGITS: usize = 10;
 const BETWEEN_DIGITS: Duration = Duration::from_millis(40);
 const OTHER_EVENTS: usize = 4;
-
-const CDRS_PER_PAGE: usize = 1_000;
 
 pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
     let switches = switches_with_phones();
@@ -44,11 +45,12 @@ pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
     let calls = traffic.offer(&switches, ACCOUNTS);
     let backlog_seconds = began.elapsed().as_secs_f64() - f64::from(seconds);
     let load = load_average();
-    wait_until_idle(&cluster);
     let cpu_seconds = processor_seconds(node) - cpu_before;
+    let count = calls.concat().len();
+    let cdrs_in_time = stored_cdrs(node);
+    let (cdrs, cdr_lag_seconds) = wait_for_cdrs(node, count);
     let resident_mb = memory_mb(node, "VmHWM");
 
-    let count = calls.concat().len();
     let events = subscriber.end().delays_ms.len();
     let events_lost = (count * (DIGITS + OTHER_EVENTS)).saturating_sub(events);
     let waits = recorders.iter().zip(&calls).flat_map(|(it, calls)| it.to_first_step(calls));
@@ -56,7 +58,6 @@ pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
     let calls_lost = count - waits.len();
     let whole = Spread::of(waits);
     let share = Spread::of(taps.iter().flat_map(Tap::take_shares_ms).collect());
-    let cdrs = stored_cdrs(node);
     let figures = json!({
         "what": "the designed rate",
         "seconds": seconds,
@@ -64,6 +65,8 @@ pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
         "calls_lost": calls_lost,
         "backlog_seconds": backlog_seconds,
         "cdrs_stored": cdrs,
+        "cdrs_stored_during_calls": cdrs_in_time,
+        "cdr_lag_seconds": cdr_lag_seconds,
         "events_of_the_switches": node.counted("fipple_switch_events", &[]),
         "events_heard": events,
         "events_lost": events_lost,
@@ -79,17 +82,33 @@ pub(crate) fn designed_rate(rows: &mut Vec<(String, String)>) {
     rows.push((name("the node's share of that"), share.to_string()));
     rows.push((name("calls lost"), calls_lost.to_string()));
     rows.push((name("events"), format!("{events} read, {events_lost} lost")));
-    rows.push((name("CDRs stored"), cdrs.to_string()));
+    let stored =
+        format!("{cdrs_in_time} during the calls, {cdrs} after {cdr_lag_seconds:.0} s more");
+    rows.push((name("CDRs stored"), stored));
 }
 
-fn stored_cdrs(node: &NodeProcess) -> usize {
-    let first_page = format!("/v2/records?limit={CDRS_PER_PAGE}");
-    let mut path = first_page.clone();
-    let mut count = 0;
-    loop {
-        let page = node.client.get(&path).unwrap().body;
-        count += page["data"].as_array().unwrap().len();
-        let Some(next) = page["next"].as_str() else { return count };
-        path = format!("{first_page}&after={next}");
+/// Waits for as long as more arrive. Returns how many there are, and the seconds until the last.
+fn wait_for_cdrs(node: &NodeProcess, expected: usize) -> (usize, f64) {
+    let began = Instant::now();
+    let mut grown = began;
+    let mut count = stored_cdrs(node);
+    while count < expected && grown.elapsed() < PATIENCE {
+        sleep(SETTLE);
+        let before = std::mem::replace(&mut count, stored_cdrs(node));
+        if count > before {
+            grown = Instant::now();
+        }
     }
+    (count, (grown - began).as_secs_f64())
+}
+
+/// The lines in the node's files. Listing them all would take CPU time from the node.
+fn stored_cdrs(node: &NodeProcess) -> usize {
+    let paths = fs::read_dir(node.data_directory()).unwrap().map(|entry| entry.unwrap().path());
+    let has_cdrs = |path: &PathBuf| {
+        let name = path.file_name().unwrap().to_string_lossy();
+        name.starts_with("records-") && name.ends_with(".jsonl")
+    };
+    let lines = |path| memchr::memchr_iter(b'\n', &fs::read(path).unwrap()).count();
+    paths.filter(has_cdrs).map(lines).sum()
 }
