@@ -2,6 +2,7 @@
 #   docker build --file deploy/docker/Dockerfile --target pbx --tag fipple-pbx .
 #   docker build --file deploy/docker/Dockerfile --tag fipple .
 FROM rust:1-alpine AS build
+RUN apk add --no-cache ca-certificates musl-dev
 WORKDIR /fipple
 COPY . .
 # A static program without `fipple demo`.
