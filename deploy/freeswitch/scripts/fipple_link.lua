@@ -118,6 +118,11 @@ function Link.prepare(login)
   Common.follow_party(uuid)
   if login then
     api:execute("luarun", "fipple_hold.lua follow " .. uuid)
+    -- If the caller was replaced while the phone rang, the other switch corrects the display right
+    -- after `Link.tell`. That is before `Link.follow` runs here, and mod_sofia repeats no update.
+    local link = Common.variable("originating_leg_uuid")
+    set(link, "api_on_sip_extra_headers_display",
+      ("uuid_setvar %s sip_ignore_remote_cid false"):format(link))
     for _, name in ipairs(FROM_DIRECTORY) do
       session:setVariable(name, api:execute("user_data", login .. " var " .. name))
     end
