@@ -244,9 +244,10 @@ end
 
 local function serve(caller, round, now)
   local queue, free = caller.queue, {}
-  -- An agent may have taken the caller since this round read the queue.
-  if queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller)
-    or get(caller.uuid, "fifo_status") == "TALKING" then
+  -- An agent may have taken the caller since this round read the queue. And mod_fifo lists a new
+  -- caller before its database write, during which an offer would be canceled.
+  local is_waiting = caller.is_callback or get(caller.uuid, "fifo_status") == "WAITING"
+  if not is_waiting or queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller) then
     return
   end
   local is_anybody_free = false
