@@ -9,13 +9,15 @@ from array import array
 
 import pytest
 
-from calls.test_piper import listening, order, piper, pytestmark, samples  # noqa: F401
+from calls.test_piper import listening, order, piper, samples  # noqa: F401
 from calls.twiml_server import TwimlServer
 from rig.codecs import compressed
 from rig.hearing import hears
 from rig.media import OTHER, SILENCE
-from rig.speech_server import DIGITS, digits_in
+from rig.speech_server import DIGITS, digits_in, needs_speech
 from rig.waiting import wait_for
+
+pytestmark = [needs_speech, pytest.mark.heavy, pytest.mark.needs("espeak-ng")]
 
 QUESTION = (
     '<Gather input="speech" speechTimeout="2" timeout="20" language="en-US" action="/heard">'
