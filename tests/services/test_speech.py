@@ -204,15 +204,16 @@ def test_a_text_that_nothing_can_speak_gets_a_warning(office):
 
 
 def test_an_account_cannot_spend_more_than_its_hours_characters(office, service):
-    with_stock_prompts(office)
-    # Prompts have their own allowance. But a status request tries one of them again, which counts.
-    limit = sum(map(len, service.texts)) - sum(map(len, set(service.texts))) + 25
+    # Prompts have their own allowance. A status request would try a sentence, which counts.
+    limit = 25
+    eventually("prompts are rendered", lambda: sum(map(len, service.texts)) > limit)
     settings = json.dumps({"characters_per_hour": limit})
     office.node.run("docs", "put", "cluster", "speech", "--merge", settings)
     office.ask("POST", "speech/preview", {"text": "This has 20 letters."})
     with pytest.raises(Failed, match=f"its {limit} characters"):
         office.ask("POST", "speech/preview", {"text": "And so has this one."})
-    assert service.texts[-1] == "This has 20 letters."
+    assert "This has 20 letters." in service.texts
+    assert "And so has this one." not in service.texts
 
 
 def uploads(service):
