@@ -23,6 +23,7 @@ CREATING = [
     ([], "account example {account}", REFUSED),
     ([], "account example {account} --extension 300", REFUSED),
     ([], "account provision {account} --url https://pbx.example", 0),
+    ([], "app add {account} 300 http://127.0.0.1:9300/voice", REFUSED),
     ([], TELCO, REFUSED),
     ([], """docs put account.{account} note '{{"text": "hello"}}'""", 0),
     ([], ADA, REFUSED),
