@@ -128,7 +128,13 @@ expect("copies add media.z.1 third", "^%+OK\n$")
 expect("copies read media.z.1 media.z.9", "^%+OK\nmedia.z.1 second\n$")
 expect("copies list media.x.y.3", "^%+OK\nmedia.y.2\nmedia.z.1\n$")
 expect("copies replace media.z.9 second", "^%+OK gone")
-for _, words in ipairs({ "add ../a.1 x", "read ../own.wav", "replace media.z.1 x own.wav 1" }) do
+expect("copies add lines.v.5 one media.z.1 third lines.w.6 two", "^%+OK\n$")
+expect("copies read lines.v.5 media.z.1 lines.w.6", "5 one\nmedia.z.1 second\nlines.w.6 two\n$")
+expect("copies erase v,w", "^%+OK")
+for _, words in ipairs({
+  "add", "add ../a.1 x", "add media.z.1 x ../a.1 x", "add media.z.1 x media.z.9",
+  "read ../own.wav", "replace media.z.1 x own.wav 1",
+}) do
   expect("copies " .. words, "^%-USAGE")
 end
 expect("sounds clean", "^%+OK")

@@ -1,8 +1,8 @@
 -- Keeps copies of the CDRs, texts, voicemail messages, recordings and faxes that only one node has.
 -- Nodes write and read the content, which means nothing to this script.
 --
---   API: lua fipple_copies.lua add <name> <content>
---          Stores a copy, unless it exists. Answers +OK, or +OK full.
+--   API: lua fipple_copies.lua add <name> <content> [<name> <content>]...
+--          Stores each copy, unless it exists. Answers +OK, or +OK full.
 --   API: lua fipple_copies.lua replace <name> <content> [<audio> <bytes>]
 --          Changes a copy. Answers +OK, or +OK gone. The file <recordings_dir>/<audio> counts as a
 --          part of it.
@@ -201,13 +201,24 @@ local function store(name, content, audio, audio_bytes)
 end
 
 ---@param name string
----@param content string
+---@param content string?
+---@return boolean
+local function is_copy(name, content)
+  return account_of(name) ~= nil and (content or ""):find("^[%w_-]+$") ~= nil
+end
+
+---@param words string[] names, each followed by its content
 ---@return string
-local function add(name, content)
+local function add(words)
   local reply = "+OK\n"
-  if Files.is_missing(folder .. "/" .. name) then
-    local is_full = (number_of("limit") or math.huge) < BLOCK_BYTES
-    reply = is_full and "+OK full\n" or store(name, content)
+  for index = 1, #words, 2 do
+    local name, content = words[index], words[index + 1]
+    if not is_copy(name, content) then
+      return USAGE
+    elseif reply == "+OK\n" and Files.is_missing(folder .. "/" .. name) then
+      local is_full = (number_of("limit") or math.huge) < BLOCK_BYTES
+      reply = is_full and "+OK full\n" or store(name, content)
+    end
   end
   start_ticking()
   return reply
@@ -268,13 +279,12 @@ end
 ---@return string
 local function answer()
   local command, name, content, audio = argv[1], argv[2] or "", argv[3] or "", argv[4]
-  local is_copy = account_of(name) and content:find("^[%w_-]+$")
   local is_audio = not audio or audio:find("^fipple%-%x+%.wav$") and (argv[5] or ""):find("^%d+$")
   if command == "version" then
     return "+OK " .. VERSION .. "\n"
-  elseif command == "add" and is_copy then
-    return add(name, content)
-  elseif command == "replace" and is_copy and is_audio then
+  elseif command == "add" and argv[2] then
+    return add(Common.words_from(2))
+  elseif command == "replace" and is_copy(name, content) and is_audio then
     return Files.is_missing(folder .. "/" .. name) and "+OK gone\n"
       or store(name, content, audio, tonumber(argv[5] or ""))
   elseif command == "list" then

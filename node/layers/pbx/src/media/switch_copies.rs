@@ -20,6 +20,9 @@ use super::{SoundId, Sounds, copy_of};
 /// How many copies are read at once: usually 30 KB, behind which the commands of calls wait.
 pub const COPIES_PER_READ: usize = 10;
 
+/// How many copies one command stores: those of one batch of CDRs. mod_lua takes 128 arguments.
+const COPIES_PER_ADD: usize = 10;
+
 /// The largest content: ten CDRs and their timelines, each as long as a line of the log can be.
 const CONTENT_MAX_BYTES: usize = 2 << 20;
 
@@ -111,21 +114,31 @@ impl SwitchCopy {
 
 /// The copies on one switch.
 #[derive(Clone, Copy)]
-pub struct SwitchCopies<'a>(&'a dyn Link);
+pub struct SwitchCopies<'a> {
+    link: &'a dyn Link,
+    copies_per_add: usize,
+}
 
 impl<'a> SwitchCopies<'a> {
     /// None if the switch's scripts keep no copies.
     pub async fn open(link: &'a dyn Link) -> Result<Option<Self>, SpoolError> {
         let features = Features(link.api(Features::QUESTION.into()).await?);
-        Ok(features.has(Feature::COPIES).then_some(Self(link)))
+        // The scripts of 0.3.1 ignore all copies in a command but the first.
+        let copies_per_add = if features.has(Feature::COPY_BATCHES) { COPIES_PER_ADD } else { 1 };
+        Ok(features.has(Feature::COPIES).then_some(Self { link, copies_per_add }))
     }
 
-    /// Stores a copy, unless it exists. A switch without space must not hold up collection, so
-    /// that is no error.
-    pub async fn add(self, copy: &SwitchCopy) -> Result<(), SpoolError> {
-        let command = Script::COPIES.verb("add").arg(&copy.name).arg(copy.encode());
-        if let Err(problem) = Script::COPIES.result(&self.0.api(command.line()).await?) {
-            tracing::warn!(problem, "the switch cannot keep a copy of what only one node has");
+    /// Stores the copies that do not exist yet. A switch without space must not hold up
+    /// collection, so that is no error.
+    pub async fn add(self, copies: &[SwitchCopy]) -> Result<(), SpoolError> {
+        for batch in copies.chunks(self.copies_per_add) {
+            let mut command = Script::COPIES.verb("add");
+            for copy in batch {
+                command = command.arg(&copy.name).arg(copy.encode());
+            }
+            if let Err(problem) = Script::COPIES.result(&self.link.api(command.line()).await?) {
+                tracing::warn!(problem, "the switch cannot keep a copy of what only one node has");
+            }
         }
         Ok(())
     }
@@ -138,7 +151,7 @@ impl<'a> SwitchCopies<'a> {
         {
             command = command.arg(copy_of(hash)).arg(audio.bytes());
         }
-        let answer = self.0.api(command.line()).await?;
+        let answer = self.link.api(command.line()).await?;
         if !Reply(&answer).is_ok() {
             // The old content could bring back an erased number, or send an email again.
             self.release(&copy.name).await?;
@@ -148,7 +161,7 @@ impl<'a> SwitchCopies<'a> {
 
     /// The next names, in order. None are left when this is empty.
     pub async fn list(self, after: &str) -> Result<Vec<String>, SpoolError> {
-        let answer = self.0.api(Script::COPIES.verb("list").arg(after).line()).await?;
+        let answer = self.link.api(Script::COPIES.verb("list").arg(after).line()).await?;
         let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
         let names = Script::COPIES.lines(&answer)?;
         let names = names.filter(|name| *name != after && name.bytes().all(fits));
@@ -157,7 +170,7 @@ impl<'a> SwitchCopies<'a> {
 
     /// Those that exist. Damaged ones are deleted, because no erasure could find them.
     pub async fn read(self, names: &[String]) -> Result<Vec<SwitchCopy>, SpoolError> {
-        let answer = self.0.api(Script::COPIES.verb("read").args(names).line()).await?;
+        let answer = self.link.api(Script::COPIES.verb("read").args(names).line()).await?;
         let lines: Vec<_> = Script::COPIES.lines(&answer)?.collect();
         let mut copies = Vec::new();
         for name in names {
@@ -177,7 +190,7 @@ impl<'a> SwitchCopies<'a> {
 
     /// Deletes a copy. Its audio stays for a week, for calls that play it.
     pub async fn release(self, name: &str) -> Result<(), SpoolError> {
-        let answer = self.0.api(Script::COPIES.verb("delete").arg(name).line()).await?;
+        let answer = self.link.api(Script::COPIES.verb("delete").arg(name).line()).await?;
         Script::COPIES.result(&answer)?;
         Ok(())
     }
@@ -187,7 +200,7 @@ impl<'a> SwitchCopies<'a> {
         if let Some(audio) = copy.audio() {
             let hashes = audio.hash().map(str::to_owned).into_iter().collect();
             let files = retention::Audio { hashes, paths: [audio.path().to_owned()].into() };
-            Sounds::erase_on_switch(self.0, &copy.account, &files).await?;
+            Sounds::erase_on_switch(self.link, &copy.account, &files).await?;
         }
         self.release(&copy.name).await
     }

@@ -51,11 +51,7 @@ impl Records {
             return Ok(());
         }
         let Some(copies) = SwitchCopies::open(link).await? else { return Ok(()) };
-        for copy in all {
-            if let Some(copy) = copy.sifted(&sounds.rules()) {
-                copies.add(&copy).await?;
-            }
-        }
-        Ok(())
+        let kept: Vec<_> = all.iter().filter_map(|copy| copy.sifted(&sounds.rules())).collect();
+        copies.add(&kept).await
     }
 }

@@ -59,7 +59,7 @@ impl Collector<'_> {
             return Ok(());
         }
         let Some(copies) = SwitchCopies::open(self).await? else { return Ok(()) };
-        copies.add(&SwitchCopy::new(&message.account, Content::Lines(lines))).await
+        copies.add(&[SwitchCopy::new(&message.account, Content::Lines(lines))]).await
     }
 }
 

@@ -14,6 +14,7 @@ impl Feature {
     pub const CALLFLOW: Self = Self("callflow");
     pub const COMFORT: Self = Self("comfort");
     pub const COPIES: Self = Self("copies");
+    pub const COPY_BATCHES: Self = Self("copy_batches");
     pub const CREDIT: Self = Self("credit");
     pub const DIGITS: Self = Self("digits");
     pub const EAVESDROP: Self = Self("eavesdrop");

@@ -14,6 +14,10 @@ use super::{Link, Reply, Script};
 /// connection would wait for a megabyte of records.
 const RECORDS_PER_BATCH: usize = 10;
 
+/// How much of a batch's time is only waiting, which takes nothing from calls. The switch reports
+/// each of its three jobs up to 20 ms late.
+const BATCH_IDLE_TIME: Duration = Duration::from_millis(60);
+
 /// The longest pause after such a batch. A long wait for a slow disk has taken no time from calls.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
@@ -135,8 +139,8 @@ impl Spool {
                 Err(error) => return Err(error),
             }
             if is_bulk {
-                // Leaves half of the time to calls.
-                sleep(begun.elapsed().min(PAUSE_MAX)).await;
+                // Leaves half of the working time to calls.
+                sleep(begun.elapsed().saturating_sub(BATCH_IDLE_TIME).min(PAUSE_MAX)).await;
             }
         }
         Ok(round)

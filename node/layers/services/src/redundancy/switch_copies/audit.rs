@@ -119,7 +119,7 @@ impl Audit<'_> {
         if tally.single + tally.undecided == 0 {
             self.copies.release(&mark.name).await?;
         } else if tally.undecided == 0 && !self.copies.replace(&mark).await? {
-            self.copies.add(&mark).await?;
+            self.copies.add(&[mark]).await?;
         }
         Ok(tally)
     }
