@@ -36,9 +36,10 @@ impl Log {
         records: Vec<Fields>,
         stories: &[Entry],
     ) -> Result<bool, Error> {
-        let has_records = self.keep(Series::Calls, records).await?;
+        // Whoever finds a CDR takes its timeline for complete.
         let has_stories =
             self.keep(Series::Log, stories.iter().map(Entry::fields).collect()).await?;
+        let has_records = self.keep(Series::Calls, records).await?;
         Ok(has_records && has_stories && self.is_on_full_member())
     }
 
