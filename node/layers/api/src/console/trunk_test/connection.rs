@@ -18,7 +18,7 @@ use fipple_pbx::accounts::Caller;
 use fipple_pbx::carriers::Server;
 use fipple_pbx::carriers::ping::{Reply, ping};
 use fipple_pbx::carriers::state::GATEWAYS;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_services::runtime::http::outcome::Failure;
 use fipple_services::runtime::web_client::{Purpose, permitted};
 use tokio::time::{Instant, sleep};
@@ -42,7 +42,7 @@ impl Test<'_> {
             return Ok(Skipped("there is no address".into()));
         }
         let name = fipple_callflow::gateway_name(request.account(), self.trunk.id, gateway.index);
-        let status = self.ask(self.switch, inert!("{} {}", GATEWAYS, name)).await?;
+        let status = self.ask(self.switch, status_command(&name)).await?;
         if let Some(family) = states_of_gateways(&status).get(&name).and_then(|own| own.lacks) {
             return Ok(Failed(family.why_lacking()));
         }
@@ -139,7 +139,7 @@ impl Test<'_> {
         for suffix in [PROBE, ""] {
             loop {
                 let status =
-                    self.ask(self.switch, inert!("{} {}{}", GATEWAYS, name, suffix)).await?;
+                    self.ask(self.switch, status_command(&format!("{name}{suffix}"))).await?;
                 if !status.contains("<pingfreq>") || status.contains("<pingfreq>0<") {
                     break;
                 }
@@ -169,6 +169,10 @@ impl Test<'_> {
             )
         })
     }
+}
+
+fn status_command(gateway: &str) -> Inert {
+    inert!("{} {}", Inert::from(GATEWAYS), gateway)
 }
 
 fn judge(reply: io::Result<Reply>, address: SocketAddr, transport: Transport) -> Verdict {
