@@ -12,7 +12,7 @@ use fipple_control::switch::{Fallback, SHIPPED_PASSWORD, SwitchConfig, commands}
 use fipple_crdt::{Edit, Write};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::catalog::stored::{ADDED, ADDED_PREFIX, Added};
-use fipple_pbx::catalog::{Origin, Sip, choices};
+use fipple_pbx::catalog::{Origin, Sip, Switches, choices};
 use fipple_pbx::tie_lines::ECHO;
 use fipple_rest::operator::{AddedSwitch, NewSwitch, RemovedSwitch};
 #[cfg(unix)]
@@ -85,7 +85,12 @@ async fn add(
     document[TYPE_INDEX] = ADDED.into();
     document["password"] = password.into();
     state.documents.put(CLUSTER_DATABASE, &format!("{ADDED_PREFIX}{name}"), document).await?;
+    state.catalog.wait_until(|all| is_added(all, &name)).await;
     Ok(Success::ok(&answer)?.status(StatusCode::CREATED))
+}
+
+fn is_added(all: &Switches, name: &str) -> bool {
+    all.get(name).is_some_and(|switch| switch.origin == Origin::Added)
 }
 
 fn check_full_member(state: &ApiState) -> Result<(), Failure> {
@@ -174,6 +179,7 @@ async fn remove(
     let id = format!("{ADDED_PREFIX}{name}");
     state.documents.write(Write::new(CLUSTER_DATABASE, id, Edit::Delete)).await?;
     choices::drain(&state.documents, &name, false).await?;
+    state.catalog.wait_until(|all| !is_added(all, &name)).await;
     Success::ok(&RemovedSwitch { name, was_managed: false })
 }
 

@@ -34,7 +34,7 @@ const UPDATE_PAUSE: Duration = Duration::from_millis(100);
 /// The pause after the documents could not be read or written.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
-/// How long a request waits for the first update, which takes milliseconds.
+/// How long a request waits for an update, which takes milliseconds.
 const KNOWN_WAIT: Duration = Duration::from_secs(1);
 
 /// Cloning is cheap: clones share their state.
@@ -75,6 +75,13 @@ impl Catalog {
         let mut is_known = self.is_known.subscribe();
         let is_late = timeout(KNOWN_WAIT, is_known.wait_for(|is_known| *is_known)).await.is_err();
         if is_late { Err(Error::CatchingUp) } else { Ok(self.now()) }
+    }
+
+    /// Waits for the update with a change that was just stored, so that the next request sees it.
+    pub async fn wait_until(&self, has_change: impl Fn(&Switches) -> bool + Send + Sync) {
+        let mut all = self.watch();
+        // The change is stored even if the update is late.
+        let _is_late = timeout(KNOWN_WAIT, all.wait_for(|all| has_change(all))).await.is_err();
     }
 
     /// The switches that members name in their facts, for an operator whose node does not know the
