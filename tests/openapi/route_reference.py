@@ -23,7 +23,7 @@ USUAL = [
     *((method, "/{id}") for method in ("get", "post", "patch", "delete")),
     ("get", "/{id}/used_by"),
 ]
-LIST_PARAMETERS = ("page_size", "start_key", "accept", "partial", "has_key", "full_docs")
+LIST_PARAMETERS = ("page_size", "start_key", "partial", "has_key", "full_docs")
 COMMON_PARAMETERS = ("strict", "dry_run", *LIST_PARAMETERS)
 HEADINGS = ["route", "purpose", "query", "also for"]
 

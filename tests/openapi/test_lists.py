@@ -83,6 +83,9 @@ class Lists:
         references = self.api["paths"][route]["get"].get("parameters", [])
         return {shared[one["$ref"].split("/")[-1]]["name"] for one in references}
 
+    def offers_csv(self, route):
+        return "accept=csv" in self.api["paths"][route]["get"]["responses"]["200"]["description"]
+
     def document(self, collection):
         if collection not in self.ids:
             self.ids[collection] = self.office.add(collection, **EXAMPLES.get(collection, {}))
@@ -164,7 +167,7 @@ def test_every_list_has_pages(lists):
 @pytest.mark.parametrize("way", [{"headers": {"Accept": "text/csv"}}, {"accept": "csv"}])
 def test_every_list_comes_as_csv(lists, way):
     def check(route):
-        assert "accept" in lists.parameters(route)
+        assert lists.offers_csv(route)
         status, body = lists.get(route, **way)
         assert status == 200 and body.decode().startswith("\ufeff"), body[:200]
         separator = ";" if route == f"{ACCOUNT}/calls" else ","
@@ -178,7 +181,7 @@ def test_every_list_comes_as_csv(lists, way):
 
 @pytest.mark.parametrize("route", sorted(FEEDS))
 def test_a_feed_refuses_csv(lists, route):
-    assert not lists.parameters(route) & {"accept", "page_size"}
+    assert not lists.offers_csv(route) and "page_size" not in lists.parameters(route)
     assert lists.get(route)[0] == 200
     for way in [{"headers": {"Accept": "text/csv"}}, {"accept": "csv"}]:
         assert lists.get(route, **way)[0] == 400, way

@@ -129,7 +129,7 @@ fn operation(route: &Route, schemas: &mut Schemas) -> Value {
         operation.insert("description".into(), route.description.into());
     }
     let of_paging = route.paging.map_or(&[][..], Paging::parameters);
-    let of_csv: &[&str] = if route.has_csv { &["Partial", "Accept"] } else { &[] };
+    let of_csv: &[&str] = if route.has_csv { &["Partial"] } else { &[] };
     let mut parameters = Vec::new();
     for name in [of_paging, route.parameters, of_csv].concat() {
         if !parameters.contains(&name) {
@@ -178,8 +178,15 @@ fn access(route: &Route) -> Value {
 
 fn responses(route: &Route, schemas: &mut Schemas) -> Value {
     let mut responses = Map::new();
+    // As a second media type, CSV would make the type of every list a union in generated clients.
+    let description = match route.has_csv {
+        true => {
+            "Success. With `?accept=csv` or `Accept: text/csv`, a file with all entries instead"
+        }
+        false => "Success",
+    };
     for (status, content) in &route.returns {
-        let mut response = json!({ "description": "Success" });
+        let mut response = json!({ "description": description });
         if let Some(content) = schemas.response(*content) {
             response["content"] = content;
         }
