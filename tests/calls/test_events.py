@@ -255,8 +255,9 @@ def test_an_applications_call_is_one_entry_in_the_history(tenant):
         assert call["legs"][0]["disposition"] == disposition
 
     place("102")
-    call, _ = listed(office, "102")
-    assert (call["outcome"], call["missed_by"]) == ("answered", [])
+    call, _ = listed(office, reminder)
+    assert (call["outcome"], call["missed_by"]) == ("self_service", [])
+    assert [leg["number"] for leg in call["legs"]] == ["102"]
 
     office.phones["101"].script = refuses(480)
     place(f"{MOBILE}4", "101")

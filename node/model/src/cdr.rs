@@ -148,6 +148,14 @@ impl<'a> SwitchCdr<'a> {
         hops.last().and_then(|hop| at(hop, "caller_profile")).unwrap_or_default()
     }
 
+    /// The number to which the leg was first transferred.
+    pub fn first_transfer(self) -> Option<&'a str> {
+        let hops: List<'_, _> = at(self.0, "callflow")?;
+        let hops: Vec<_> = hops.collect();
+        let profile: CallerProfile<'a> = at(hops.into_iter().nth_back(1)?, "caller_profile")?;
+        profile.destination()
+    }
+
     /// The variables whose name is `prefix` and a number, sorted by that number.
     pub fn numbered_variables(self, prefix: &str) -> Vec<(u64, &'a str)> {
         let all: Entries<'_, &str> = at(self.0, "variables").unwrap_or_default();

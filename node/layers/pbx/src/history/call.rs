@@ -104,7 +104,10 @@ impl Call {
             &first.callee_id_number
         } else if self.is_placed() {
             let next = self.parties().into_iter().find(|leg| !self.is_for_recipient(leg));
-            next.map_or(&first.caller_id_number, |leg| &leg.destination_number)
+            // Older CDRs have no request. By default, the caller ID is the number that was dialed.
+            let own =
+                if first.request.is_empty() { &first.caller_id_number } else { &first.request };
+            next.map_or(own, |leg| &leg.destination_number)
         } else {
             &first.caller_id_number
         }

@@ -8,7 +8,7 @@ use fipple_protocol::inert::plain_name;
 use serde_json::Value;
 
 use super::record::{Record, source};
-use super::{charges, damaged, facts, media};
+use super::{charges, damaged, facts, media, queue_visits};
 use crate::carriers::{DID_VARIABLE, caller_forms};
 use crate::contacts;
 
@@ -79,6 +79,10 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let repaired = Some(variables.named(&format!("fipple_caller_name_{end}")));
     let caller_name = repaired.filter(|it| !it.is_empty()).unwrap_or(profile.caller_name());
 
+    // A click-to-call's loopback has no INVITE. It dials once its first party has answered.
+    let is_loopback = is_called_phone && variables.channel_name().starts_with("loopback/");
+    let request = cdr.first_transfer().filter(|_| is_loopback).or(first("req"));
+
     let forms = variables.named(caller_forms::VARIABLE);
     let ended_at_ms = variables.ended_us().and_then(time_ms).unwrap_or(now_ms);
     let mut record = Record {
@@ -101,7 +105,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         callee_id_number: called.to_owned(),
         from: from.to_owned(),
         to: address(to),
-        request: address(first("req").unwrap_or(variables.sip_request())),
+        request: address(request.unwrap_or(variables.sip_request())),
         sip_call_id: variables.sip_call_id().to_owned(),
         emergency: variables.is_emergency(),
         created_at_ms: time_ms(created_us.unwrap_or(variables.created_us())).unwrap_or(ended_at_ms),
@@ -129,7 +133,9 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         && !is_outbound
         && !record.carrier.is_empty()
         && !variables.was_connected();
-    if let Some((queue, since_s)) = variables.named(fipple_callflow::QUEUE).split_once(':') {
+    if let Some((queue, since_s)) = variables.named(fipple_callflow::QUEUE).split_once(':')
+        && !queue_visits::has_moved(variables, uuid)
+    {
         let times = variables.agent_answered_s().zip(since_s.parse().ok());
         record.queue = queue.to_owned();
         record.queue_wait_seconds = times.map(|(taken_s, since_s)| taken_s.saturating_sub(since_s));

@@ -6,14 +6,24 @@ use super::facts::{Event, EventKind};
 use super::names::name_of;
 use super::{Numbers, Record};
 
+/// The outcome of a wait that continues on another leg or switch.
+const MOVED: &str = "moved";
+
 /// The variable has a word for each wait: `queue:entered[:left:outcome[:agent:leg]]`, with times in
 /// Unix milliseconds. An attended transfer copies variables, so its name ends like the leg's UUID.
-pub(super) fn events(variables: CdrVariables<'_>, record: &Record) -> Vec<Event> {
-    let uuid = &record.uuid;
+fn waits<'a>(variables: CdrVariables<'a>, uuid: &str) -> impl Iterator<Item = &'a str> + use<'a> {
     let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
-    let waits = variables.named(&format!("fipple_waits_{end}")).split_whitespace();
+    variables.named(&format!("fipple_waits_{end}")).split_whitespace()
+}
+
+/// Whether the leg's last wait has continued on another leg, whose CDR has all of it.
+pub(super) fn has_moved(variables: CdrVariables<'_>, uuid: &str) -> bool {
+    waits(variables, uuid).last().is_some_and(|word| word.split(':').nth(3) == Some(MOVED))
+}
+
+pub(super) fn events(variables: CdrVariables<'_>, record: &Record) -> Vec<Event> {
     let callback = callback(variables, &record.account).or_else(|| failure(variables, record));
-    waits.flat_map(wait).chain(callback).collect()
+    waits(variables, &record.uuid).flat_map(wait).chain(callback).collect()
 }
 
 /// See `give_up` in `fipple_breakout.lua`.
@@ -62,8 +72,7 @@ fn wait(word: &str) -> Vec<Event> {
         Some(Event { at_ms, kind, queue, ..Event::default() })
     };
     let end = match part(3) {
-        // The caller waits on at another switch, which has the whole wait.
-        "moved" => return Vec::new(),
+        MOVED => return Vec::new(),
         "answered" => event(EventKind::Dequeued, 2).map(|event| Event {
             user: part(4).into(),
             leg: part(5).into(),

@@ -60,7 +60,7 @@ pub struct Record {
     pub from: String,
     /// The SIP address that was called.
     pub to: String,
-    /// The SIP address in the request line of the INVITE.
+    /// The SIP address in the request line of the INVITE, or the number that a loopback has dialed.
     pub request: String,
     /// The SIP Call-ID, by which a carrier finds the leg.
     #[serde(skip_serializing_if = "String::is_empty")]
