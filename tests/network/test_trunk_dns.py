@@ -150,7 +150,7 @@ def test_a_standby_calls_where_the_primary_has_registered(site, standby, is_prox
     trunk = add(site, is_proxy).split("/")[1]
     point(site, site.paid)
     wait_for("it stands by", lambda: f"{trunk}-1-lifeline" in standby.api("sofia status"))
-    phone = site.phone("102", pbx=standby)
+    phone = site.phone("103" if is_proxy else "102", pbx=standby)
     for number in MOBILE, "911":
         site.reaches(phone.call(number), site.own, within=8)
 

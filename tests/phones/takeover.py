@@ -135,5 +135,6 @@ def total(cluster, metric):
 
 
 def parked(switch):
-    """How many calls wait for commands."""
-    return switch.ask("show channels", seconds=30).count(",park,")
+    """How many calls wait for commands. During the comfort tone, their application is not park."""
+    rows = switch.ask("show channels", seconds=30).splitlines()
+    return sum(",null/" in row and ",fipple_fallback," not in row for row in rows)

@@ -66,10 +66,10 @@ def test_rules_follow_renumbering_and_removal(client):
     client.send("DELETE", f"people/{secretary}?successor={successor}")
     assert stored() == rules("103", "103")
     assert client.warned("DELETE", f"people/{successor}") == ["successor in_use"]
-    assert stored() == rules("103")
-    client.send("PATCH", client.boss, {"call_forward": {"enabled": False}})
-    dangling = client.send("GET", "dangling_references")["data"]
-    assert {it["path"] for it in dangling} == {f"{path}.number" for path in PATHS}
+    off = {"enabled": False}
+    forward = off | {"exceptions": [], "busy": off, "no_answer": off}
+    assert stored() == {"call_forward": forward, "call_failover": off}
+    assert client.send("GET", "dangling_references")["data"] == []
 
 
 def test_a_dry_run_shows_the_rules_for_its_caller(client):
