@@ -17,6 +17,7 @@ const DEPTH_MAX: usize = 16;
 pub(super) fn parse(content: &str) -> Parsed {
     let (mut variables, mut applications) = (Map::new(), Vec::new());
     let (mut profile, mut originator, mut path) = (Map::new(), Map::new(), Vec::new());
+    let mut first_transfer = None;
     // The variables come first and are safely encoded. A caller could forge a later block.
     let mut has_variables = false;
     for line in content.split('\t').filter_map(|line| line.trim().strip_prefix('<')) {
@@ -30,6 +31,7 @@ pub(super) fn parse(content: &str) -> Parsed {
             path.push(name);
             // The last one is the oldest, from before any transfer.
             if path == ["cdr", "callflow"] {
+                first_transfer = profile.remove("destination_number");
                 (profile, originator) = Default::default();
             }
         } else if let Some((text, _)) = rest.rsplit_once("</") {
@@ -51,10 +53,12 @@ pub(super) fn parse(content: &str) -> Parsed {
         }
     }
     profile.insert("originator".into(), json!({ "originator_caller_profiles": [originator] }));
+    let later = first_transfer.map(|number| json!({ "destination_number": number }));
+    let profiles = later.into_iter().chain([json!(profile)]);
     let cdr = json!({
         "variables": variables,
         "app_log": { "applications": applications },
-        "callflow": [{ "caller_profile": profile }],
+        "callflow": Vec::from_iter(profiles.map(|profile| json!({ "caller_profile": profile }))),
     });
     (cdr, if content.trim_end().ends_with("</cdr>") { source::SWITCH } else { source::DAMAGED })
 }
@@ -133,6 +137,10 @@ mod tests {
             assert_eq!((&*record.caller_id_name, &*record.from), (name, "+1312@telco"));
             assert_eq!((&*record.destination_number, &*record.callee_id_number), ("102", "ben"));
             assert_eq!((record.billing_seconds, parsed.1), (42, source::SWITCH));
+            assert_eq!(
+                fipple_model::SwitchCdr::of(&parsed.0).first_transfer(),
+                Some("transferred")
+            );
             assert_eq!(parsed.0["app_log"]["applications"][0]["app_data"], "a=\"b\"");
         }
     }
