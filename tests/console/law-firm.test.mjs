@@ -223,7 +223,8 @@ officeTest(FIRM, async (it) => {
     await sees(page, "Dana Roth was removed.");
     await it.reaches(await it.callIn(didOf(ATTORNEY)), PARALEGAL);
     await it.hangUp();
-    await visit(page, "Numbers", "Pat Kim");
+    // By her extension: the paging number's row has her name too.
+    await visit(page, "Numbers", PARALEGAL);
     const numbers = page.getByLabel("Extension and outside numbers");
     const before = await numbers.inputValue();
     await numbers.fill(`${before}, ${ATTORNEY}`);

@@ -135,6 +135,6 @@ def total(cluster, metric):
 
 
 def parked(switch):
-    """How many calls wait for commands. During the comfort tone, their application is not park."""
+    """How many calls wait for commands. A beep of the comfort tone replaces park in the list."""
     rows = switch.ask("show channels", seconds=30).splitlines()
-    return sum(",null/" in row and ",fipple_fallback," not in row for row in rows)
+    return sum(",park," in row or ",lua,fipple_beep.lua " in row for row in rows)

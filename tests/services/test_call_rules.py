@@ -70,6 +70,9 @@ def test_rules_follow_renumbering_and_removal(client):
     forward = off | {"exceptions": [], "busy": off, "no_answer": off}
     assert stored() == {"call_forward": forward, "call_failover": off}
     assert client.send("GET", "dangling_references")["data"] == []
+    client.send("PATCH", f"users/{client.people[0]}", rules("103"))
+    dangling = client.send("GET", "dangling_references")["data"]
+    assert {it["path"] for it in dangling} == {f"{it}.number" for it in ["call_forward", *PATHS]}
 
 
 def test_a_dry_run_shows_the_rules_for_its_caller(client):
