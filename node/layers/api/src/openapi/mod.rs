@@ -181,7 +181,7 @@ fn responses(route: &Route, schemas: &mut Schemas) -> Value {
     // As a second media type, CSV would make the type of every list a union in generated clients.
     let description = match route.has_csv {
         true => {
-            "Success. With `?accept=csv` or `Accept: text/csv`, a file with all entries instead"
+            "Success. To get all entries as a CSV file, send `?accept=csv` or `Accept: text/csv`."
         }
         false => "Success",
     };
