@@ -27,6 +27,36 @@ copy_deployment() (
     cd deploy && copy "$@" freeswitch grafana prometheus proxy speech taxes
 )
 
+# shipped_link PAGE TEXT LINK MANUAL DEPLOYMENT: prints a link of a copied page as the package needs
+# it. For a file that the package lacks, that is its path in the source.
+shipped_link() {
+    local source=${1#"$4"/} path=${3%%#*} target shipped
+    [ -e "./$source" ] || source=deploy/${1#"$5"/}
+    target=$(realpath -m --relative-to=. "$(dirname "$source")/$path")
+    shipped=$4/$target
+    [[ $target != deploy/* ]] || shipped=$5/${target#deploy/}
+    if [ -e "$shipped" ]; then
+        echo "[$2]($(realpath --relative-to="${1%/*}" "$shipped")${3#"$path"})"
+    else
+        echo "$2 (in the source: \`$target\`)"
+    fi
+}
+
+# mend_links MANUAL [DEPLOYMENT]: for the destinations of copy_manual and copy_deployment.
+mend_links() {
+    local page text link mended
+    find "$@" -name '*.md' | sort -u | while read -r page; do
+        text=$(<"$page")
+        while read -r link; do
+            [ ! -e "${page%/*}/${link%%#*}" ] || continue
+            [[ $text =~ \[([^][]*)\]\("$link"\) ]] || continue
+            mended=$(shipped_link "$page" "${BASH_REMATCH[1]}" "$link" "$1" "${2-$1}")
+            text=${text/"${BASH_REMATCH[0]}"/"$mended"}
+        done < <(grep -oP '\]\(\K[^):]+(?=\))' "$page")
+        printf '%s\n' "$text" >"$page"
+    done
+}
+
 # split_symbols OBJCOPY BINARY STRIPPED: moves the symbols to STRIPPED.debug, where backtraces,
 # debuggers and profilers look for them.
 split_symbols() {
