@@ -21,9 +21,12 @@ use super::{SoundId, Sounds, copy_of};
 pub const COPIES_PER_READ: usize = 10;
 
 /// How many copies one command stores: those of one batch of CDRs. mod_lua takes 128 arguments.
-const COPIES_PER_ADD: usize = 10;
+const COPIES_PER_ADD: usize = 20;
 
-/// The largest content: ten CDRs and their timelines, each as long as a line of the log can be.
+/// How many lines of the log fit into a copy, even if each is as long as a line can be.
+pub const LINES_PER_COPY: usize = 20;
+
+/// Every release deletes a larger copy as damaged.
 const CONTENT_MAX_BYTES: usize = 2 << 20;
 
 /// The switch reads commands byte by byte, and CDRs shrink to a fifth even at this level.

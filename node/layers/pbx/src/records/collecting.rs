@@ -28,6 +28,13 @@ const COLLECT_INTERVAL: Duration = Duration::from_secs(5);
 /// The pause while there are more files, which leaves the switch time for calls.
 const COLLECT_PAUSE: Duration = Duration::from_millis(50);
 
+/// How many CDRs are read and deleted at once. The script takes 100, but events on the same
+/// connection would wait for a megabyte of records.
+const RECORDS_PER_BATCH: u8 = 20;
+
+/// An edge may be a router, with no memory to spare.
+const RECORDS_PER_BATCH_ON_EDGE: u8 = 10;
+
 /// How long a node waits after a failure of the switch. The files wait there.
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
@@ -243,6 +250,11 @@ impl<A: Link> Link for Collector<'_, A> {
 
 #[async_trait]
 impl<A: Link + Send> Consumer for Collector<'_, A> {
+    fn batch_size(&self) -> u8 {
+        let is_on_edge = self.records.inner.log.is_on_edge();
+        if is_on_edge { RECORDS_PER_BATCH_ON_EDGE } else { RECORDS_PER_BATCH }
+    }
+
     fn select(&mut self, names: &mut Vec<String>) {
         names.retain(|name| script::is_name(name));
         self.unfinished.retain(|name, _| names.contains(name));

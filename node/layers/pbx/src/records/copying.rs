@@ -9,7 +9,7 @@ use fipple_store::journal::Entry;
 use serde_json::{Value, json};
 
 use super::{Record, Records};
-use crate::media::switch_copies::{Content, SwitchCopies, SwitchCopy};
+use crate::media::switch_copies::{Content, LINES_PER_COPY, SwitchCopies, SwitchCopy};
 
 impl Records {
     /// Call it before the documents are written: collecting their audio updates the copies.
@@ -40,8 +40,10 @@ impl Records {
         for story in stories {
             by_account.entry(&story.account).or_default().push(json!(story).to_string());
         }
-        let copies = by_account.into_iter();
-        let copies = copies.map(|(account, lines)| SwitchCopy::new(account, Content::Lines(lines)));
+        let copies = by_account.iter().flat_map(|(account, lines)| {
+            let copy = |lines: &[String]| SwitchCopy::new(account, Content::Lines(lines.to_vec()));
+            lines.chunks(LINES_PER_COPY).map(copy)
+        });
         self.leave_copies(link, copies.collect()).await
     }
 

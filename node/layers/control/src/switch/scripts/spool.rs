@@ -10,13 +10,9 @@ use tokio::time::{Instant, sleep};
 
 use super::{Link, Reply, Script};
 
-/// How many CDRs are read and deleted at once. The script takes 100, but events on the same
-/// connection would wait for a megabyte of records.
-const RECORDS_PER_BATCH: usize = 10;
-
-/// How much of a batch's time is only waiting, which takes nothing from calls. The switch reports
-/// each of its three jobs up to 20 ms late.
-const BATCH_IDLE_TIME: Duration = Duration::from_millis(60);
+/// How long a batch may take for each entry that it can hold. Most of that is waiting for the
+/// switch's jobs. If it takes longer, the machine is slow or busy, and calls need the time.
+const TIME_PER_ENTRY: Duration = Duration::from_millis(8);
 
 /// The longest pause after such a batch. A long wait for a slow disk has taken no time from calls.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
@@ -66,6 +62,11 @@ pub enum Fate {
 /// Stores the entries of one switch's spool.
 #[async_trait]
 pub trait Consumer: Link + Send {
+    /// How many entries it stores at once.
+    fn batch_size(&self) -> u8 {
+        1
+    }
+
     /// Sees a round's entries first, and removes those that it cannot read.
     fn select(&mut self, _entries: &mut Vec<String>) {}
 
@@ -117,8 +118,10 @@ impl Spool {
         consumer.select(&mut entries);
         let mut round = Round { listed: entries.len(), deleted: 0, problem: None };
         let (mut left, is_bulk) = (entries.as_slice(), self == Self::RECORDS);
+        let batch_size = consumer.batch_size();
+        let usual_time = TIME_PER_ENTRY * u32::from(batch_size);
         while !left.is_empty() {
-            let batch = &left[..if is_bulk { left.len().min(RECORDS_PER_BATCH) } else { 1 }];
+            let batch = &left[..left.len().min(batch_size.into())];
             let (begun, mut names) = (Instant::now(), Vec::new());
             let fates = consumer.store(batch).await?;
             if fates.is_empty() {
@@ -139,8 +142,7 @@ impl Spool {
                 Err(error) => return Err(error),
             }
             if is_bulk {
-                // Leaves half of the working time to calls.
-                sleep(begun.elapsed().saturating_sub(BATCH_IDLE_TIME).min(PAUSE_MAX)).await;
+                sleep(begun.elapsed().saturating_sub(usual_time).min(PAUSE_MAX)).await;
             }
         }
         Ok(round)
