@@ -273,6 +273,8 @@ fn command() -> Command {
 /// Removes the `FIPPLE_` variables inherited from the test runner's environment: its settings do
 /// not belong to the test, and a variable meant for the test is not a valid setting of the node.
 fn without_settings(mut command: Command) -> Command {
+    // A benchmark may preload a faster allocator, which is for its emulated switches alone.
+    command.env_remove("LD_PRELOAD");
     for (name, _) in
         std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"FIPPLE_"))
     {
