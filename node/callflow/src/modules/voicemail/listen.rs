@@ -140,11 +140,22 @@ fn play(
     choose: impl for<'a> Fn(&[Key<'a>]) -> Option<Key<'a>>,
 ) -> Move {
     let mut listed = messages(turn, mailbox_id, list);
+    let place_in = |listed: &[(u64, &str, &Fields)]| {
+        let keys: Vec<_> = listed.iter().map(|(time, id, _)| (*time, *id)).collect();
+        let chosen = choose(&keys)?;
+        keys.iter().position(|key| *key == chosen)
+    };
+    // A new message from another switch may be on its way. Reading it by itself waits for that.
+    if let Some((_, id, message)) = place_in(&listed).map(|place| &mut listed[place])
+        && !has_recording(turn, message)
+    {
+        *message = turn.document(id).unwrap_or(*message);
+        if turn.lacks_facts() {
+            return main_menu(turn, mailbox_id, files, 1);
+        }
+    }
     listed.retain(|(_, _, message)| has_recording(turn, message));
-    let keys: Vec<_> = listed.iter().map(|(time, id, _)| (*time, *id)).collect();
-    let chosen = choose(&keys);
-    let chosen = listed.iter().find(|(time, id, _)| Some((*time, *id)) == chosen);
-    let Some((time, id, message)) = chosen else {
+    let Some((time, id, message)) = place_in(&listed).map(|place| &listed[place]) else {
         files.extend(prompt(turn, "vm-no_more_messages"));
         return main_menu(turn, mailbox_id, files, 1);
     };

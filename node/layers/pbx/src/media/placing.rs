@@ -20,10 +20,6 @@ use super::{SoundId, Sounds, script, wav};
 /// Transfers to switches at a time. Each holds its recording in memory.
 const TRANSFERS_MAX: usize = 64;
 
-/// How long a caller waits for a copy: a transfer can outlast one question, and the attached node
-/// can die meanwhile. A slower transfer continues, for the next caller.
-const WAIT_MAX: Duration = ANSWER_TIMEOUT.saturating_mul(3);
-
 /// The pause between two questions. A takeover takes about a second.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -64,10 +60,19 @@ impl Link for Paced<'_> {
 }
 
 impl Sounds {
+    /// How long a caller waits for a copy: a transfer can outlast one question, and the attached
+    /// node can die meanwhile. A slower transfer continues, for the next caller.
+    pub(crate) const WAIT_MAX: Duration = ANSWER_TIMEOUT.saturating_mul(3);
+
+    /// Whether a member is attached to a switch, or is about to be.
+    pub(crate) fn reaches(&self, switch: &str) -> bool {
+        self.inner.cluster.get().is_some_and(|cluster| cluster.members().borrow().reach(switch))
+    }
+
     /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
     /// is not possible at the moment.
     pub async fn place(&self, switch: &str, sound: &SoundId) -> Option<String> {
-        timeout(WAIT_MAX, self.keep_placing(switch, sound)).await.ok()?
+        timeout(Self::WAIT_MAX, self.keep_placing(switch, sound)).await.ok()?
     }
 
     async fn keep_placing(&self, switch: &str, sound: &SoundId) -> Option<String> {

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::Router;
 use crate::ancestors::{line_of, trunks_of};
 use crate::carriers::emergency::Site;
-use crate::media::SoundId;
+use crate::media::{SoundId, Sounds};
 use crate::rates::Found;
 use crate::stream_ticket::seal;
 
@@ -34,24 +34,37 @@ const CONFERENCE_NUMBERS: &[&[&str]] =
     &[&["conference_numbers"], &["member", "numbers"], &["moderator", "numbers"]];
 
 impl Router {
-    /// A document. Applications play a recording at once, which is when a node moves its file.
+    /// A document for a call on `switch`. Waits while its audio is on the way.
     async fn once_collected(
         &self,
         database: &str,
         id: &String,
+        switch: &str,
     ) -> Result<Vec<(String, Fields)>, Error> {
-        let is_moving = |(_, fields): &(String, Fields)| {
-            Document(fields).is_a("recording") && Audio(fields).uncollected_on().is_some()
-        };
-        let (mut changed, until) = (self.documents.changed(), Instant::now() + COLLECTION_WAIT);
+        let (mut changed, begun) = (self.documents.changed(), Instant::now());
         loop {
             let found = self.one(database, Some(id)).await?;
-            if !found.iter().any(is_moving)
-                || !matches!(timeout_at(until, changed.changed()).await, Ok(Ok(())))
-            {
+            let wait = found.first().and_then(|(_, fields)| self.wait_for_audio(fields, switch));
+            let Some(wait) = wait else { return Ok(found) };
+            if !matches!(timeout_at(begun + wait, changed.changed()).await, Ok(Ok(()))) {
                 return Ok(found);
             }
         }
+    }
+
+    /// How long a call on `switch` waits for a document's audio to be collected, if at all.
+    fn wait_for_audio(&self, fields: &Fields, switch: &str) -> Option<Duration> {
+        let source = Audio(fields).uncollected_on()?;
+        // Applications play a recording at once, which is when a node moves its file.
+        if Document(fields).is_a("recording") {
+            return Some(COLLECTION_WAIT);
+        }
+        // Other switches can play a message only once nodes have it, which is slow on a thin link.
+        let is_coming = Document(fields).is_a("message")
+            && Audio(fields).hash().is_none()
+            && source != switch
+            && self.sounds.reaches(source);
+        is_coming.then_some(Sounds::WAIT_MAX)
     }
 
     /// The path of a recording's copy on a switch, if there is one.
@@ -163,7 +176,7 @@ impl Router {
         let switch = call.map_or("", |call| call.channel.switch.as_str());
         let database = database_of(&account.id);
         let mut found = match wanted {
-            Wanted::Document(id) => self.once_collected(&database, id).await?,
+            Wanted::Document(id) => self.once_collected(&database, id, switch).await?,
             Wanted::DevicesOf(user) => {
                 self.all(&database, "device", |fields| user_of(fields) == user).await?
             }
