@@ -100,9 +100,6 @@ fn main() {
     if wanted("call") {
         one_core::cost_of_a_call(&mut rows);
     }
-    if wanted("rate") {
-        designed_rate::designed_rate(&mut rows);
-    }
     if wanted("registrations") {
         registrations::memory_of_registrations(&mut rows);
     }
@@ -123,6 +120,13 @@ fn main() {
     }
     if wanted("busy") {
         takeover_of_busy_switch(&mut rows);
+    }
+    // These come last, because the cores may sleep afterwards.
+    if wanted("rate") {
+        designed_rate::designed_rate(designed_rate::Calls::ToFlow, &mut rows);
+    }
+    if wanted("phone-rate") {
+        designed_rate::designed_rate(designed_rate::Calls::FromPhones, &mut rows);
     }
     print_table(&rows);
 }

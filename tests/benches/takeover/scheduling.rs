@@ -3,7 +3,10 @@
 use std::fs::read_link;
 use std::hint::black_box;
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{available_parallelism, spawn};
+
+static MAY_SLEEP: AtomicBool = AtomicBool::new(false);
 
 /// A virtual machine gives idle cores back, and may wait milliseconds until it gets one again. So a
 /// thread for each core does nothing, whenever no other program needs the core.
@@ -11,11 +14,17 @@ pub(crate) fn keep_cores_awake() {
     for _ in 0..available_parallelism().unwrap().get() {
         spawn(|| {
             set_policy("--idle", 0);
-            loop {
+            while !MAY_SLEEP.load(Ordering::Relaxed) {
                 black_box(());
             }
         });
     }
+}
+
+/// Ends those threads, for a load that fills the machine. Linux would move no waiting thread to
+/// their cores, which wastes a sixth of the CPU time.
+pub(crate) fn let_cores_sleep() {
+    MAY_SLEEP.store(true, Ordering::Relaxed);
 }
 
 /// Gives this thread one of `chrt`'s policies. A real-time one needs root.
