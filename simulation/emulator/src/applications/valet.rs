@@ -97,9 +97,22 @@ impl Switch {
         let ticket =
             Ticket { uuid: uuid.clone(), since_s: now_s, is_retrieved: false, is_vacated: false };
         self.lots.tickets.insert(slot.clone(), ticket);
+        self.leave_way_back(uuid, &slot);
         let announces = matches!(words[..], [_, "auto", "in", ..]);
         let until = if announces { self.now + ANNOUNCEMENT } else { self.now };
         Started::Runs(Doing::Valet(Parked { slot, announced: false }), Some(until))
+    }
+
+    /// Tells an attended transfer to this call how to park its caller in the same slot.
+    fn leave_way_back(&mut self, uuid: &Uuid, Slot { lot, extension }: &Slot) {
+        let music = ["valet_hold_music", "hold_music"].map(|name| self.variable(uuid, name));
+        let music = music.into_iter().flatten().next().filter(|music| music != "silence");
+        let music = music.as_deref().unwrap_or("silence_stream://-1");
+        let actions = format!(
+            "set:valet_ticket={uuid},set:valet_hold_music='{music}',sleep:1000,\
+             valet_park:{lot} {extension}"
+        );
+        self.set_variable(uuid, "inline_destination", actions);
     }
 
     /// `valet_info [lot]`: who is parked where.
