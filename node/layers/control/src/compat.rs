@@ -10,16 +10,9 @@
 
 use fipple_protocol::{Inert, inert};
 
-/// What `progress` of `fipple_fence.lua` does, for scripts that lack that verb. It cannot take
-/// the call's lock, but the switch compares the epoch just before it sets the variables.
+use crate::switch::fence::set_in_epoch;
+
+/// What `progress` of `fipple_fence.lua` does, for scripts that lack that verb.
 pub(crate) fn progress_without_script(call: &str, epoch: u64, done: u32, place: Inert) -> Inert {
-    inert!(
-        "expand uuid:{} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {} ? \
-         {} : stale)}} fipple_run=;fipple_place={};fipple_done={}",
-        call,
-        epoch,
-        call,
-        place,
-        done
-    )
+    set_in_epoch(call, epoch, inert!("fipple_run=;fipple_place={};fipple_done={}", place, done))
 }

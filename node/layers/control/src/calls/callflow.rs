@@ -20,6 +20,7 @@ use serde_json::{Map, Value};
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 use crate::attached::claims::Deciders;
 use crate::switch::Fallback;
+use crate::switch::fence::set_in_epoch;
 use crate::switch::scripts::{Feature, Features, Link};
 use crate::switch::service::SwitchApi;
 use crate::switch::stored::CALLFLOWS_REALM;
@@ -106,6 +107,19 @@ impl<'a> AccountCall<'a> {
         };
         let switch = SwitchStore { way: Way::Attached(api), call: uuid };
         Self { channel, origin: Origin::default(), place: Some(place), switch }
+    }
+
+    /// Sets channel variables, unless another node has taken the call over.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn set_variables(&self, assignments: Inert) -> Result<(), Refusal> {
+        let ChannelInfo { uuid, epoch, .. } = &self.channel;
+        let command = match self.switch.way {
+            Way::Owner(_) => set_in_epoch(uuid, *epoch, assignments),
+            Way::Attached(_) => inert!("uuid_setvar_multi {} {}", uuid, assignments),
+        };
+        self.switch.api(command).await.map(drop)
     }
 }
 

@@ -132,6 +132,19 @@ pub(super) fn run_script(channels: &[InEpoch], id: u64, command: &Inert) -> Iner
     if arguments.is_empty() { run.line() } else { run.hex(arguments).line() }
 }
 
+/// The API command that sets fipple's own variables, which [`run_script`] may not. It cannot take
+/// the call's lock, but the switch compares the epoch just before it sets them.
+pub(crate) fn set_in_epoch(call: &str, epoch: u64, assignments: Inert) -> Inert {
+    inert!(
+        "expand uuid:{} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {} ? \
+         {} : stale)}} {}",
+        call,
+        epoch,
+        call,
+        assignments
+    )
+}
+
 /// The API command that raises the epochs of calls and names their owner, if the gate names this
 /// tenure.
 pub(super) fn take_script(tenure: Tenure, owner: &str, calls: &[(&str, u64)]) -> Inert {

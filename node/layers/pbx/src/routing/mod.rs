@@ -56,7 +56,6 @@ use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, is_url, menu_choice, texts_after, user_of};
 use fipple_cluster::net::{Host, Locked};
 use fipple_control::calls::{AccountCall, Callflows};
-use fipple_control::switch::scripts::Link;
 use fipple_crdt::Error::{Storage, WritesRefused};
 use fipple_model::{Device, EndpointKind, Party};
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
@@ -236,9 +235,7 @@ impl Router {
         };
         let note = async {
             let Some(request) = request else { return Ok(()) };
-            let uuid = &call.channel.uuid;
-            let note = inert!("uuid_setvar {} {} {} {}", uuid, pivot::ANSWERED, request, name);
-            call.switch.api(note).await.map(drop)
+            call.set_variables(inert!("{}={} {}", pivot::ANSWERED, request, name)).await
         };
         tokio::try_join!(call.switch.put_for_call(&name, &text), note)?;
         let program = Arc::new(program);
