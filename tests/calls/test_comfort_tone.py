@@ -1,11 +1,11 @@
 """A caller who waits for a node hears something, and nobody else does."""
 
 import contextlib
-import signal
 import time
 
 import pytest
 
+from rig import node
 from rig.audit import pieces
 from rig.codecs import SAMPLES
 from rig.hearing import hears, talk
@@ -39,13 +39,10 @@ def killed(cluster):
 
 @contextlib.contextmanager
 def frozen(cluster):
-    for node in cluster.nodes.values():
-        node.process.send_signal(signal.SIGSTOP)
     try:
-        yield
+        with node.frozen(*cluster.nodes.values()):
+            yield
     finally:
-        for node in cluster.nodes.values():
-            node.process.send_signal(signal.SIGCONT)
         cluster.settle()
 
 

@@ -1,13 +1,12 @@
 """After `fipple account wait`, a change is in force. What cannot confirm it is named."""
 
-import contextlib
 import json
-import signal
 
 import pytest
 
 from rig.hearing import hears, talk
 from rig.media import STUDIO
+from rig.node import frozen
 from rig.ports import address
 from rig.provider import TRUNK_HOST, Endpoint
 from rig.rest import Failed, envelope
@@ -37,15 +36,6 @@ def confirm(office, node=None):
 
 def unattached(cluster):
     return [name for name in cluster.nodes if name != cluster.attached()]
-
-
-@contextlib.contextmanager
-def frozen(node):
-    node.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        node.process.send_signal(signal.SIGCONT)
 
 
 def test_a_queue_changes_with_the_next_call_whichever_nodes_are_asked(tenant, provider):

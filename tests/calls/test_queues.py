@@ -4,7 +4,6 @@ import csv
 import html
 import io
 import random
-import signal
 import threading
 import time
 from itertools import dropwhile
@@ -14,6 +13,7 @@ import pytest
 from calls.test_histories import Killer
 from rig.hearing import hears
 from rig.media import SILENCE, SOUNDS
+from rig.node import frozen
 from rig.office import Office, transfer
 from rig.peer import Answer, answers
 from rig.ports import address
@@ -354,18 +354,13 @@ def test_no_agent_rings_for_a_caller_who_left_during_a_slow_lookup(center, provi
     _, agent = office.connect("customer", "300", "101")
     caller = office.dial("customer", "300")
     wait_for("it waits", lambda: office.board()["waiting"])
-    try:
-        for node in cluster.nodes.values():
-            node.process.send_signal(signal.SIGSTOP)
+    with frozen(*cluster.nodes.values()):
         cluster.switches[0].ask("xml_flush_cache")
         agent.hang_up()
         # An offer looks up the recording settings, and then the dial string.
         time.sleep(lookup_s + 1.25)
         caller.hang_up()
         time.sleep(0.25)
-    finally:
-        for node in cluster.nodes.values():
-            node.process.send_signal(signal.SIGCONT)
     cluster.settle()
     time.sleep(lookup_s + SETTLES_S)
     assert not office.phones["101"].received

@@ -3,6 +3,7 @@
 # ruff: noqa: F811
 import hashlib
 import hmac
+import re
 import threading
 import time
 from pathlib import Path
@@ -13,6 +14,7 @@ from calls.twiml_fixtures import app, ends, office, speech  # noqa: F401
 from calls.twiml_server import TwilioRestException
 from rig.hearing import hears, talk
 from rig.media import STUDIO
+from rig.node import frozen
 from rig.peer import RINGS, answers, refuses
 from rig.tenant import CUSTOMER, MOBILE, step, texts
 from rig.waiting import wait_for
@@ -241,6 +243,34 @@ def test_a_request_that_dies_with_its_node_is_repeated_as_it_was(office, app):
     assert first.fields == second.fields and first.fields["Digits"] == "4711"
     for name in ("Cookie", "I-Twilio-Idempotency-Token"):
         assert first.headers[name] and first.headers[name] == second.headers[name]
+
+
+def test_a_former_owners_late_response_is_neither_played_nor_noted(office, app):
+    thawed = threading.Event()
+
+    def menu(_):
+        if len(app.all("/menu")) > 1:
+            return '<Say loop="0">ambulance</Say>'
+        thawed.wait(20)
+        return '<Say loop="0">music</Say>'
+
+    question = '<Gather action="/menu" numDigits="1"><Say>music</Say></Gather>'
+    call = office.call("101", app.answers(question, menu=menu))
+    hears(call, "music", 0.2)
+    cluster, switch = office.cluster, office.provider.switch
+    former = cluster.at(cluster.owner("200"))
+    uuid = re.search(r"^([\w-]+),inbound,", switch.ask("show channels"), re.MULTILINE)[1]
+    call.sound.press("4")
+    app.gets("/menu")
+    with frozen(former):
+        thawed.set()
+        hears(call, "ambulance", 0.6, within=20)
+        note = switch.ask(f"uuid_getvar {uuid} fipple_answered")
+    assert note.split()[0] == app.all("/menu")[1].headers["I-Twilio-Idempotency-Token"]
+    cluster.settle()
+    hears(call, "ambulance", 2)
+    assert switch.ask(f"uuid_getvar {uuid} fipple_answered") == note
+    call.hang_up()
 
 
 # Limits

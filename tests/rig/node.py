@@ -2,9 +2,10 @@
 
 import errno
 import json
+import signal
 import subprocess
 import tarfile
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from rig.installed import FIPPLE, SIMULATOR, environment, fake_clock
@@ -166,6 +167,17 @@ class Machines(ExitStack):
         """Starts an emulated switch. Nodes need `--switch fs1=ADDRESS`."""
         command = [SIMULATOR, "switch", "--listen", address, *map(str, flags)]
         return self.spawn("switch", command, env)
+
+
+@contextmanager
+def frozen(*nodes):
+    for node in nodes:
+        node.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.process.send_signal(signal.SIGCONT)
 
 
 def form(nodes):
