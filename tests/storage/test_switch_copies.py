@@ -15,6 +15,7 @@ from rig.cluster import Cluster
 from rig.hearing import hears
 from rig.installed import FAKETIME, FIPPLE
 from rig.mail import MailServer, use_mail_server
+from rig.node import frozen
 from rig.provider import Provider
 from rig.running import running_nodes, running_switches
 from rig.tenant import CUSTOMER, MOBILE, Tenant, step
@@ -29,6 +30,9 @@ LIMIT = "hash select/fipple_copies/limit"
 
 # An audit that finds a document missing is followed by another one.
 AUDITS_S = 25
+
+# More CDRs than a node collects at once. With their timelines, a batch needs several copies.
+BACKLOG = 25
 
 
 def fax_page() -> bytes:
@@ -99,8 +103,11 @@ class Office(Tenant):
         self.send_fax()
         wait_for("the message is emailed", lambda: self.mail.to("a@office.example"), 30)
         wait_for("all channels end", lambda: not self.cluster.calls(), 30)
+        wait_for("all CDRs are collected", lambda: not self.spooled(), 30)
+
+    def spooled(self) -> list[Path]:
         spool = Path(self.cluster.switch.ask("global_getvar log_dir"), "fipple_records")
-        wait_for("all CDRs are collected", lambda: not list(spool.iterdir()), 30)
+        return list(spool.iterdir())
 
     def file(self, path: str) -> bytes:
         return self.provider.ask("GET", f"accounts/{self.id}/{path}")
@@ -207,6 +214,27 @@ def test_a_restored_cluster_gets_what_came_after_the_backup(request):
         node.run("erase", "account", office.id, "--yes", "--wait", 120)
         assert office.id not in office.copies()
         assert not office.switch_has(before["voicemail"][0][1])
+
+
+def test_a_backlog_of_one_accounts_cdrs_returns_whole(request):
+    with running_office(request, "ab") as office:
+        cluster = office.cluster
+        cluster.kill("b")
+        number = office.flow(step("conference", id=office.add("conferences")), "300")
+        calls = [office.call("customer", number) for _ in range(BACKLOG)]
+        wait_for("all are answered", lambda: all(call.is_up() for call in calls), 30)
+        with frozen(cluster.at("a")):
+            for call in calls:
+                call.hang_up()
+            wait_for("the CDRs wait", lambda: len(office.spooled()) >= BACKLOG)
+        wait_for("they are collected", lambda: not office.spooled(), 60)
+        before = office.contents()
+        assert len(before["CDRs"]) == BACKLOG
+
+        cluster.kill("a")
+        shutil.rmtree(cluster.at("a").dir)
+        cluster.start_node("b")
+        eventually("b has all of them", lambda: office.contents() == before, 120)
 
 
 def test_lost_audio_is_fetched_again_from_its_switch(request):
