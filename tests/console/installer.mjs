@@ -190,6 +190,8 @@ class Installer {
     await (branch ? this.branch(branch) : this.page).locator("button.end").last().click();
     await this.page.locator("dialog input").fill(kind);
     await this.page.keyboard.press("Enter");
+    // Until the next frame, the panel is still that of the step before.
+    await this.dialog.waitFor({ state: "detached" });
     await choose(this.page.locator(".panel"), choices);
   }
 
