@@ -402,7 +402,9 @@ impl World {
         let Some(site) = self.switches.get_mut(switch).filter(|site| site.host.is_none()) else {
             return;
         };
-        site.crashed = None;
+        if let Some(mut crashed) = site.crashed.take() {
+            site.spools = crashed.take_spools();
+        }
         let seed = site.next_seed(self.seed);
         self.fabric.switch_on(site.id);
         let config = SwitchConfig {
