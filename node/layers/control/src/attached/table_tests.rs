@@ -566,6 +566,18 @@ fn a_claim_that_was_not_raised_or_is_of_another_run_of_the_switch_is_renewed() {
 }
 
 #[test]
+fn a_call_that_may_have_been_transferred_since_it_was_raised_is_renewed() {
+    let mut table = Table::new("pbx");
+    table.fenced_by(Fence::Strict);
+    let text = format!(
+        r#"{{"variable_fipple_epoch":"2","variable_fipple_owner":"{OWNER}",
+            "variable_fipple_done":"0"}}"#
+    );
+    table.refresh("a", &ChannelDump::parse(&text).unwrap(), true);
+    assert!(table.get("a").unwrap().claim.as_ref().unwrap().needs_new_epoch);
+}
+
+#[test]
 fn a_command_names_its_channel_and_the_call_that_this_belongs_to() {
     let mut table = fenced(Fence::Strict);
     apply(&mut table, "CHANNEL_CREATE", "b", "Channel-Call-UUID: a\nvariable_fipple_call: a\n");
