@@ -88,7 +88,11 @@ local function read_keys(now, last_read)
     Common.hash("delete", "fipplewaiting", uuid)
     if waited_ms == "new" then
       follow(uuid, arrival_of(uuid, now, last_read))
+    elseif waited_ms == "0" then
+      follow(uuid, now)
     else
+      -- The silence is older than a takeover that was noted meanwhile.
+      waits[uuid] = nil
       follow(uuid, now - (tonumber(waited_ms) or 0))
     end
   end
