@@ -385,10 +385,11 @@ impl Table {
         let mut fresh = Channel::from_dump(&self.switch, uuid, dump);
         fresh.read_claim(dump);
         if let Some(claim) = &mut fresh.claim {
-            // A call without a step may have been transferred since. Its new timer then knows the
-            // raised epoch, and the event of its parking would show nothing new.
+            // A transfer may have come after the raise. The call's new timer then knows that epoch,
+            // and the event of its parking would show nothing new.
             let has_begun = fresh.info.done > 0 || claim.running.is_some();
-            claim.settle_for(self.fence, raised && has_begun);
+            let is_just_transferred = claim.transfer.is_some() && !has_begun;
+            claim.settle_for(self.fence, raised && !is_just_transferred);
         }
         let unowned = fresh.claim.is_some();
         let mut lost = false;

@@ -571,7 +571,7 @@ fn a_call_that_may_have_been_transferred_since_it_was_raised_is_renewed() {
     table.fenced_by(Fence::Strict);
     let text = format!(
         r#"{{"variable_fipple_epoch":"2","variable_fipple_owner":"{OWNER}",
-            "variable_fipple_done":"0"}}"#
+            "variable_fipple_done":"0","Caller-Transfer-Source":"1:b:bl_xfer:102/phones/XML"}}"#
     );
     table.refresh("a", &ChannelDump::parse(&text).unwrap(), true);
     assert!(table.get("a").unwrap().claim.as_ref().unwrap().needs_new_epoch);
