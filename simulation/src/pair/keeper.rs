@@ -19,6 +19,8 @@ const PATIENCE_MS: u64 = 5_000;
 #[derive(Debug, Default)]
 pub(super) struct Keeper {
     pub(super) is_running: bool,
+    /// Since when a new keeper has waited for a switch that hangs.
+    asks_since_ms: Option<u64>,
     pub(super) pair: Pair,
     pub(super) custody: Custody,
     /// With the time at which a switch last had them.
@@ -33,6 +35,11 @@ pub(super) struct Keeper {
 impl Keeper {
     pub(super) fn partner(&self, now_ms: u64) -> Option<Claim> {
         self.heard.filter(|(_, at_ms)| now_ms < at_ms + CLAIM_VALID_MS).map(|(claim, _)| claim)
+    }
+
+    /// Whether its process runs, although it may not have begun its work.
+    pub(super) fn is_alive(&self) -> bool {
+        self.is_running || self.asks_since_ms.is_some()
     }
 
     pub(super) fn has_leg(&self, leg: &str) -> bool {
@@ -58,15 +65,22 @@ impl Machine {
         outside.wire = Wire::default();
     }
 
-    fn start_keeper(&mut self, outside: &Outside) {
+    /// Only the switch can tell a new keeper its term. Until it does, or is killed, the keeper
+    /// leaves its rank alone and does not talk to its partner.
+    fn start_keeper(&mut self, outside: &mut Outside) {
+        if self.switch.hangs_since_ms.is_some() {
+            let since_ms = *self.keeper.asks_since_ms.get_or_insert(outside.now_ms);
+            if outside.now_ms <= since_ms + PATIENCE_MS {
+                return;
+            }
+            self.kill_switch(outside);
+        }
         let keeper = &mut self.keeper;
         keeper.is_running = true;
         if let Some(term) = self.switch.term {
             keeper.pair.resume(term, self.rank);
         }
-        // A switch that hangs lists no legs.
-        let running = self.switch.calls.legs.iter().filter(|_| self.switch.works());
-        let running = running.map(|(name, leg)| (name, leg.term));
+        let running = self.switch.calls.legs.iter().map(|(name, leg)| (name, leg.term));
         let held = self.disk.held.iter().map(|(name, record)| (name, record.term));
         for (leg, term) in running.chain(held) {
             keeper.custody.share(leg, term);
@@ -79,6 +93,9 @@ impl Machine {
     pub(super) fn run_keeper(&mut self, outside: &mut Outside) -> mlua::Result<()> {
         if !self.keeper.is_running {
             self.start_keeper(outside);
+        }
+        if !self.keeper.is_running {
+            return Ok(());
         }
         self.watch_switch(outside);
         let is_routed = self.has_link && outside.has_router || outside.has(PairBug::NoRouterTest);

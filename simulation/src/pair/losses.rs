@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fipple_protocol::pair::COPY_VALID_MS;
 use serde::Serialize;
 
 use super::checks::SILENCE_MAX_MS;
@@ -15,7 +16,7 @@ pub(super) const COPIED_MS: u64 = 600;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CdrLoss {
-    /// The machines were never in contact for 0.6 s of the leg.
+    /// The machines were never in contact for 0.6 s of the leg, or the copy has expired since.
     Uncopied,
     /// The standby had a fault too at the time of the takeover, or no router.
     StandbyFailed,
@@ -25,7 +26,7 @@ impl CdrLoss {
     /// Completes "3 legs ...".
     pub fn description(self) -> &'static str {
         match self {
-            Self::Uncopied => "had not reached a standby",
+            Self::Uncopied => "were in no standby's recent copy",
             Self::StandbyFailed => "were lost while the standby had a fault too, or no router",
         }
     }
@@ -43,6 +44,8 @@ pub(super) struct Forgotten {
 pub(super) struct Losses {
     /// The last time at which the keepers did not hear each other.
     apart_ms: u64,
+    /// The last time at which they did.
+    together_ms: u64,
     /// The legs that the standby must have had.
     protected: BTreeSet<String>,
 }
@@ -52,6 +55,14 @@ impl Losses {
     pub(super) fn watch(&mut self, machines: &[Machine; 2], has_path: bool, now_ms: u64) {
         if !has_path || machines.iter().any(|machine| machine.keeper.partner(now_ms).is_none()) {
             self.apart_ms = now_ms;
+        } else {
+            self.together_ms = now_ms;
+        }
+        // The copy would expire before a takeover. A leg that is lost already stays protected.
+        if now_ms + SILENCE_MAX_MS > self.together_ms + COPY_VALID_MS {
+            for name in machines.iter().flat_map(|machine| machine.switch.calls.legs.keys()) {
+                self.protected.remove(name);
+            }
         }
         let serving = machines.iter().filter(|machine| machine.answers());
         for (name, leg) in serving.flat_map(|machine| &machine.switch.calls.legs) {

@@ -96,6 +96,12 @@ impl Machine {
         self.is_running && self.has_link && self.vrrp.is_master() && self.switch.works()
     }
 
+    /// Without its keeper, a machine keeps the address only for a switch that has calls to lose.
+    pub(super) fn vrrp_rank(&self) -> Rank {
+        let is_attended = self.keeper.is_alive() || self.switch.term.is_some();
+        if is_attended { self.rank } else { Rank::Unfit }
+    }
+
     pub(super) fn lose_power(&mut self, outside: &mut Outside) {
         self.stop_keeper(outside);
         self.kill_switch(outside);

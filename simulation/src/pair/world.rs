@@ -151,15 +151,15 @@ impl World {
         let (now_ms, before) =
             (self.outside.now_ms, self.machines.each_ref().map(|it| it.vrrp.is_master()));
         for (from, to) in [(0, 1), (1, 0)] {
-            let rank =
-                if self.is_cut(from, false) { Rank::Unfit } else { self.machines[from].rank };
+            let has_carrier = !self.is_cut(from, false);
             let sender = &mut self.machines[from];
+            let rank = if has_carrier { sender.vrrp_rank() } else { Rank::Unfit };
             if sender.is_running
                 && let Some(advert) = sender.vrrp.step(now_ms, rank)
                 && has_path
             {
                 let receiver = &mut self.machines[to];
-                receiver.vrrp.hear(now_ms, advert, receiver.rank, to == 0);
+                receiver.vrrp.hear(now_ms, advert, receiver.vrrp_rank(), to == 0);
             }
         }
         let mut announces = now_ms.is_multiple_of(GARP_MS);
