@@ -1,7 +1,6 @@
 """Piper reads out random order numbers, and Whisper recognizes them in the caller's audio."""
 
 import json
-import random
 import time
 
 import pytest
@@ -11,7 +10,7 @@ from rig.codecs import SAMPLES
 from rig.hearing import hears, talk
 from rig.mail import MailServer, use_mail_server
 from rig.media import OTHER, SILENCE
-from rig.speech_server import DIGITS, SpeechServer, digits_in, needs_speech
+from rig.speech_server import DIGITS, SpeechServer, digits_in, needs_speech, random_number
 from rig.tenant import step, texts
 from rig.tone_speech import rendered
 from rig.waiting import eventually, wait_for
@@ -42,10 +41,9 @@ def office(tenant, piper, app):
 
 def order():
     """A number, and the sentence that reads it out."""
-    # Whisper sometimes writes a repeated digit once, even from Piper's own file.
-    digits = random.sample(range(10), k=6)
-    words = ", ".join(DIGITS.split()[it] for it in digits)
-    return "".join(map(str, digits)), f"Your order number is {words}."
+    number = random_number()
+    words = ", ".join(DIGITS.split()[int(it)] for it in number)
+    return number, f"Your order number is {words}."
 
 
 def listening(call):

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import re
 import signal
 import subprocess
@@ -34,6 +35,11 @@ class Reply(NamedTuple):
     @property
     def problem(self):
         return json.loads(self.body)["error"]["message"]
+
+
+def random_number():
+    """Even in Piper's own file, Whisper can write a repeated digit once, and a nine twice."""
+    return "".join(random.sample("012345678", 6))
 
 
 def digits_in(text):

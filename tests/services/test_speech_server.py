@@ -4,7 +4,6 @@ import base64
 import io
 import json
 import os
-import random
 import re
 import select
 import socket
@@ -27,6 +26,7 @@ from rig.speech_server import (
     digits_in,
     form,
     needs_speech,
+    random_number,
     serve_environment,
 )
 from rig.tones import wav_of
@@ -66,7 +66,7 @@ def test_it_prints_the_next_command(server):
 
 
 def test_whisper_reads_back_a_random_number_and_the_log_does_not(server):
-    code = "".join(random.sample("123456789", 6))
+    code = random_number()
     reply = server.speak(f"Your code is {', '.join(code)}.")
     assert re.fullmatch(r"tts;dur=\d+", reply.headers["Server-Timing"])
     text = server.transcribe(narrowband(reply))
