@@ -15,7 +15,7 @@ use crate::cases;
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
 use crate::flows::has_fallen_back;
 use crate::groups::{CUT_OFF, Groups};
-use crate::scenario::{Scenario, TimedFault};
+use crate::scenario::{Fault, Scenario, TimedFault};
 
 pub(super) const RULE: &str = "no call is placed twice";
 
@@ -125,8 +125,10 @@ impl Placer {
             let is_new =
                 |key: &&mut Key| name.starts_with("sofia/") && !key.legs.contains_key(uuid);
             let Some(key) = self.keys.get_mut(number).filter(is_new) else { continue };
-            let is_excused = was_partitioned(&self.faults, world)
-                && key.legs.values().all(|earlier| *earlier != at);
+            let lately = || recent_faults(&self.faults, world.now());
+            let is_apart =
+                |there| lately().any(|it| parts(it, world)) || lacks_ways_in(lately(), there);
+            let is_excused = key.legs.values().all(|there| *there != at && is_apart(*there));
             match key.legs.iter().next() {
                 None => cases::judged(RULE),
                 Some(_) if is_excused => cases::excused(RULE, "partition"),
@@ -177,12 +179,42 @@ fn has_crashed(faults: &[TimedFault], switch: usize, from: Time, to: Time) -> bo
     deaths.any(|timed| (from..=to).contains(&timed.start()))
 }
 
-/// Whether a node has lately been cut off from a member or a switch.
-fn was_partitioned(faults: &[TimedFault], world: &World) -> bool {
-    let nodes = (0..world.node_count()).map(Place::Node);
+/// Those that can still lead to a second call.
+fn recent_faults(faults: &[TimedFault], now: Time) -> impl Iterator<Item = &Fault> + Clone {
+    let is_recent = move |TimedFault { at_ms, for_ms, .. }: &&TimedFault| {
+        (*at_ms..=at_ms + for_ms + AFTER_PARTITION_MS).contains(&(now.0 / 1_000))
+    };
+    faults.iter().filter(is_recent).map(|timed| &timed.fault)
+}
+
+/// Whether it cuts a node off from a member or a switch.
+fn parts(fault: &Fault, world: &World) -> bool {
+    let mut nodes = (0..world.node_count()).map(Place::Node);
     let machines = nodes.clone().chain((0..world.switch_count()).map(Place::Switch));
-    faults.iter().any(|TimedFault { at_ms, for_ms, fault }| {
-        (*at_ms..=at_ms + for_ms + AFTER_PARTITION_MS).contains(&(world.now().0 / 1_000))
-            && nodes.clone().any(|node| machines.clone().any(|other| fault.cuts(node, other)))
-    })
+    nodes.any(|node| machines.clone().any(|other| fault.cuts(node, other)))
+}
+
+/// Whether a managed switch is cut off by the loss of both its own node and its keeper.
+fn lacks_ways_in<'a>(mut faults: impl Iterator<Item = &'a Fault> + Clone, switch: usize) -> bool {
+    let stops_keeper = |fault: &Fault| match fault {
+        Fault::KillKeeper { place } | Fault::PauseKeeper { place } => {
+            *place == Place::Switch(switch)
+        }
+        _ => false,
+    };
+    faults.clone().any(stops_keeper) && faults.any(|fault| fault.stops(Place::Node(switch)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_switch_is_cut_off_only_without_both_its_keeper_and_its_own_node() {
+        let keeper = Fault::KillKeeper { place: Place::Switch(1) };
+        let node = |index| Fault::Kill { place: Place::Node(index) };
+        assert!(lacks_ways_in([&keeper, &node(1)].into_iter(), 1));
+        assert!(!lacks_ways_in([&keeper, &node(0)].into_iter(), 1));
+        assert!(!lacks_ways_in([&keeper, &node(0)].into_iter(), 0));
+    }
 }
