@@ -14,6 +14,7 @@ from network.lab.books import Books, eventually_none
 from network.lab.firm import ADDRESS, MOBILE, answered, connect
 from network.lab.pair import Pair
 from network.lab.pbx import Managed
+from network.lab.softphones import Softphones
 from rig.installed import BROWSER
 from rig.waiting import wait_for
 
@@ -74,6 +75,23 @@ def test_a_peer_without_a_registration_learns_that_its_connection_is_gone(pair, 
             getattr(pair, fault)()
         assert not link.recv(1)
     pair.settle(pair.term + 1)
+
+
+def test_a_bye_arrives_after_a_plug_although_its_connection_had_no_registration(pair):
+    phones = Softphones(pair, [phone := "baresip tls"])
+    pair.move()
+    pair.settle(pair.term + 1)
+    # baresip reconnects for its next request, but registers only when that is due.
+    phones.hang_up(phone)
+    phones.dial(phone)
+    assert not ears.deaf(phones.ears, 10)
+    old = pair.pbx
+    pair.plug()
+    old.power_on()
+    pair.settle(pair.term + 1)
+    assert not ears.deaf(phones.ears, 15)
+    phones.hang_up(phone)
+    phones.close()
 
 
 def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):

@@ -25,7 +25,6 @@ use fipple_protocol::pair::{Action, Address, CLAIM_VALID_MS, Claim, Custody, Pai
 use fipple_services::managed::folder::{File, Process};
 use fipple_services::managed::pair::{PairReport, Readiness, Role, Vrrp};
 use fipple_services::managed::problem::Problem;
-use fipple_services::managed::report::Profile;
 use fipple_store::retention::fingerprint;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
@@ -34,7 +33,6 @@ use super::Keeper;
 use super::addresses::Interfaces;
 use super::plan::Plan;
 use super::recovery::State;
-use super::recovery::copy::flows;
 
 /// Each of these delays a takeover.
 const ROUND: Duration = Duration::from_millis(40);
@@ -186,7 +184,8 @@ impl Driver<'_> {
             let action = self.step();
             let is_replaced = half.0.locked().sight.partner.is_some_and(|it| it.is_serving);
             if recovery.awaits_phones.swap(false, Relaxed) {
-                (listed_at, self.role.resets) = (Instant::now(), self.connections());
+                (listed_at, self.role.resets) =
+                    (Instant::now(), Vec::from_iter(self.connections()));
                 self.role.farewells = std::mem::take(&mut recovery.farewells.locked());
             } else if let Some(own) = abandoned.take_if(|_| is_replaced) {
                 // After a split, the winner does not know which phones have connected here.
@@ -212,7 +211,7 @@ impl Driver<'_> {
     /// Returns the connections that die unnoticed.
     async fn fence(&self) -> Vec<(u16, SocketAddr)> {
         let Keeper { folder, recovery, .. } = self.keeper;
-        let mut abandoned = BTreeSet::from_iter(self.connections());
+        let mut abandoned = self.connections();
         recovery.term.send_replace(None);
         // A phone whose connection closes here would reconnect at once, be refused, and wait for a
         // minute. Without the address, it is the new machine that closes it.
@@ -308,15 +307,11 @@ impl Driver<'_> {
         action
     }
 
-    /// The phones' connections to the machine that had the address, with its ports.
-    fn connections(&self) -> Vec<(u16, SocketAddr)> {
+    /// The connections to the machine that had the address.
+    fn connections(&self) -> BTreeSet<(u16, SocketAddr)> {
         let plan = self.keeper.folder.read::<Plan>().ok().flatten();
-        let Some(phones) = plan.and_then(|plan| plan.listener(Profile::Phones)) else {
-            return Vec::new();
-        };
-        let tables = self.keeper.recovery.copy.locked().tables.clone();
-        let port = |is_tls| if is_tls { phones.tls_port } else { Some(phones.sip_port) };
-        flows(&tables).filter_map(|flow| Some((port(flow.is_tls)?, flow.peer))).collect()
+        let listeners = plan.map(|plan| plan.listeners).unwrap_or_default();
+        self.keeper.recovery.copy.locked().connections(&listeners)
     }
 
     fn save(&mut self) -> Result<(), Error> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_protocol::pair::COPY_VALID_MS;
+use fipple_services::managed::report::{Listener, Profile};
 use tokio::time::Instant;
 
 use super::leg::Leg;
@@ -42,6 +43,26 @@ impl Copy {
     pub(crate) fn read_at_ms(&self, now_ms: u64) -> u64 {
         now_ms.saturating_sub(self.read_at.map_or(0, |at| at.elapsed().as_millis() as u64))
     }
+
+    /// The peers' TCP and TLS connections, each with the switch's port. A phone that has had to
+    /// reconnect can make calls long before it registers again.
+    pub(crate) fn connections(&self, listeners: &[Listener]) -> BTreeSet<(u16, SocketAddr)> {
+        let port = |profile: &str, is_tls| {
+            let listener = listeners.iter().find(|it| it.profile.name() == profile)?;
+            if is_tls { listener.tls_port } else { Some(listener.sip_port) }
+        };
+        let of_phones = flows(&self.tables)
+            .filter_map(|flow| Some((port(Profile::Phones.name(), flow.is_tls)?, flow.peer)));
+        let of_calls = self.legs.values().filter_map(|leg| {
+            let is_tls = match &*leg.transport() {
+                "tls" => true,
+                "tcp" => false,
+                _ => return None,
+            };
+            Some((port(leg.sofia_profile_name()?, is_tls)?, leg.peer()?))
+        });
+        of_phones.chain(of_calls).collect()
+    }
 }
 
 /// The keys in one realm of the switch's hash.
@@ -51,13 +72,13 @@ pub(crate) fn keys_in<'a>(keys: &'a Lines, realm: &'a str) -> impl Iterator<Item
 }
 
 /// A phone's TCP or TLS connection, from its line in [`Copy::tables`].
-pub(crate) struct Flow<'a> {
-    pub(crate) peer: SocketAddr,
-    pub(crate) is_tls: bool,
-    pub(crate) contact: &'a str,
+pub(super) struct Flow<'a> {
+    pub(super) peer: SocketAddr,
+    pub(super) is_tls: bool,
+    pub(super) contact: &'a str,
 }
 
-pub(crate) fn flows(tables: &BTreeSet<String>) -> impl Iterator<Item = Flow<'_>> {
+pub(super) fn flows(tables: &BTreeSet<String>) -> impl Iterator<Item = Flow<'_>> {
     tables.iter().filter_map(|line| {
         let fields = line.strip_prefix("core.registrations\t")?.split('\t');
         let (mut is_tls, mut ip, mut port, mut contact) = (None, None::<IpAddr>, None, None);

@@ -2,10 +2,11 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use fipple_services::managed::report::{Listener, Profile};
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 
-use super::copy::{Legs, flows};
+use super::copy::{Copy, Legs, flows};
 use super::leg::Leg;
 use super::restoring::calls;
 use super::row::{Fate, Occasion, Route, cdr, row};
@@ -153,6 +154,28 @@ fn a_tls_phone_behind_a_nat_has_to_connect_by_itself() {
     let tables = BTreeSet::from(["udp", "tls"].map(line));
     let found: Vec<_> = flows(&tables).map(|flow| (flow.peer, flow.is_tls)).collect();
     assert_eq!(found, [(SocketAddr::from(([10, 0, 0, 7], 9)), true)]);
+}
+
+#[test]
+fn the_connection_of_a_call_counts_without_a_registration() {
+    let over = |uuid, transport, profile| {
+        let via = format!("SIP/2.0/{transport} 10.0.0.7");
+        leg(uuid, json!({ "sip_full_via": via, "sofia_profile_name": profile }))
+    };
+    let listener = |profile, sip_port| Listener {
+        profile,
+        address: [10, 0, 0, 5].into(),
+        sip_port,
+        tls_port: Some(sip_port + 1),
+        wss_port: None,
+    };
+    let calls =
+        [over("a", "UDP", "internal"), over("b", "TLS", "internal"), over("c", "TCP", "external")];
+    let copy = Copy { legs: legs(calls), ..Copy::default() };
+    let found =
+        copy.connections(&[listener(Profile::Phones, 5060), listener(Profile::Trunks, 5080)]);
+    let peer = SocketAddr::from(([10, 0, 0, 7], 5060));
+    assert_eq!(found, [(5061, peer), (5080, peer)].into());
 }
 
 #[test]
