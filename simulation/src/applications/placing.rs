@@ -126,9 +126,11 @@ impl Placer {
                 |key: &&mut Key| name.starts_with("sofia/") && !key.legs.contains_key(uuid);
             let Some(key) = self.keys.get_mut(number).filter(is_new) else { continue };
             let lately = || recent_faults(&self.faults, world.now());
-            let is_apart =
-                |there| lately().any(|it| parts(it, world)) || lacks_ways_in(lately(), there);
-            let is_excused = key.legs.values().all(|there| *there != at && is_apart(*there));
+            // The call that was placed first can ring last.
+            let mut switches = key.legs.values().copied().chain([at]);
+            let was_apart = lately().any(|fault| parts(fault, world))
+                || switches.any(|switch| lacks_ways_in(lately(), switch));
+            let is_excused = was_apart && key.legs.values().all(|earlier| *earlier != at);
             match key.legs.iter().next() {
                 None => cases::judged(RULE),
                 Some(_) if is_excused => cases::excused(RULE, "partition"),
