@@ -7,7 +7,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::PairBug;
-use super::losses::Forgotten;
 use super::machine::{Machine, Outside, Record, Takeover};
 use super::replication::Session;
 use super::switch::Leg;
@@ -55,10 +54,10 @@ fn reloaded<T: Default + Serialize + DeserializeOwned>(state: &T) -> T {
 impl Machine {
     pub(super) fn stop_keeper(&mut self, outside: &mut Outside) {
         let Keeper { pair, custody, copy, .. } = std::mem::take(&mut self.keeper);
-        let forgotten = Forgotten { machine: self.index, at_ms: outside.now_ms };
+        let now_ms = outside.now_ms;
         for (name, leg) in copy.unwrap_or_default().0.legs {
             if leg.term == pair.served() && !self.switch.calls.legs.contains_key(&name) {
-                outside.phones.update(&name, |call| call.forgotten = Some(forgotten));
+                outside.phones.update(&name, |call| call.forget(self.index, now_ms));
             }
         }
         (self.keeper.pair, self.keeper.custody) = (reloaded(&pair), reloaded(&custody));

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::checks::SILENCE_MAX_MS;
 use super::faults::Fault;
 use super::machine::Machine;
+use super::phones::Call;
 
 /// A leg is in the partner's copy this long after its answer: a round trip and a batch.
 pub(super) const COPIED_MS: u64 = 600;
@@ -18,7 +19,7 @@ pub(super) const COPIED_MS: u64 = 600;
 pub enum CdrLoss {
     /// The machines were never in contact for 0.6 s of the leg, or the copy has expired since.
     Uncopied,
-    /// The standby had a fault too at the time of the takeover, or no router.
+    /// The standby had a fault too at the time of the takeover, had lost the leg, or had no router.
     StandbyFailed,
 }
 
@@ -37,6 +38,15 @@ impl CdrLoss {
 pub(super) struct Forgotten {
     pub(super) machine: usize,
     pub(super) at_ms: u64,
+    /// Whether its partner had answered for the leg too, and has lost it before.
+    pub(super) is_second: bool,
+}
+
+impl Call {
+    pub(super) fn forget(&mut self, machine: usize, at_ms: u64) {
+        let is_second = self.forgotten.is_some_and(|it| it.is_second || it.machine != machine);
+        self.forgotten = Some(Forgotten { machine, at_ms, is_second });
+    }
 }
 
 /// Judges from the link, not from the copies: a leg that was not copied in time is not excused.
@@ -89,7 +99,8 @@ impl Losses {
                 && fault.from_ms <= forgotten.at_ms + SILENCE_MAX_MS
                 && forgotten.at_ms <= fault.until_ms + SILENCE_MAX_MS
         };
-        (!has_router || faults.iter().any(hinders)).then_some(CdrLoss::StandbyFailed)
+        (forgotten.is_second || !has_router || faults.iter().any(hinders))
+            .then_some(CdrLoss::StandbyFailed)
     }
 }
 
@@ -105,7 +116,8 @@ mod tests {
             let until_ms = from_ms + 1_000;
             let machine = Some(machine);
             let fault = Fault { kind: Kind::Plug, from_ms, until_ms, hits_standby: false, machine };
-            losses.excuse(leg, Forgotten { machine: 0, at_ms: 60_000 }, &[fault], true)
+            let forgotten = Forgotten { machine: 0, at_ms: 60_000, is_second: false };
+            losses.excuse(leg, forgotten, &[fault], true)
         };
         assert_eq!(excuse("new", 0, 60_000), Some(CdrLoss::Uncopied));
         assert_eq!(excuse("copied", 0, 60_000), None);

@@ -126,9 +126,16 @@ mod tests {
     /// One machine takes a leg over during a split, and loses it. The other one has its CDR.
     #[test]
     fn a_leg_that_a_restart_has_lost_keeps_the_partners_record() {
-        assert_eq!(play(23, None).violations, []);
-        let report = play(23, Some(PairBug::ClaimsLostLegs));
+        assert_eq!(play(10531, None).violations, []);
+        let report = play(10531, Some(PairBug::ClaimsLostLegs));
         assert_eq!(report.violations[0].invariant, checks::ONE_RECORD);
+    }
+
+    #[test]
+    fn a_leg_that_both_machines_have_lost_in_turn_has_no_record() {
+        let report = play(10845, None);
+        assert_eq!(report.violations, []);
+        assert!(report.losses.contains_key(&CdrLoss::StandbyFailed));
     }
 
     #[test]

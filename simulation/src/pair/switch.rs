@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use mlua::IntoLuaMulti;
 
 use super::PairBug;
-use super::losses::Forgotten;
 use super::machine::{Machine, Outside, Record};
 use super::phones::Call;
 use super::wire::Calls;
@@ -53,10 +52,10 @@ impl Switch {
 impl Machine {
     /// SIGKILL: no records and no bookings.
     pub(super) fn kill_switch(&mut self, outside: &mut Outside) {
-        let forgotten = Forgotten { machine: self.index, at_ms: outside.now_ms };
+        let now_ms = outside.now_ms;
         for leg in std::mem::take(&mut self.switch).calls.legs.keys() {
             if !self.keeper.has_leg(leg) {
-                outside.phones.update(leg, |call| call.forgotten = Some(forgotten));
+                outside.phones.update(leg, |call| call.forget(self.index, now_ms));
             }
         }
     }
