@@ -77,23 +77,6 @@ def test_a_peer_without_a_registration_learns_that_its_connection_is_gone(pair, 
     pair.settle(pair.term + 1)
 
 
-def test_a_bye_arrives_after_a_plug_although_its_connection_had_no_registration(pair):
-    phones = Softphones(pair, [phone := "baresip tls"])
-    pair.move()
-    pair.settle(pair.term + 1)
-    # baresip reconnects for its next request, but registers only when that is due.
-    phones.hang_up(phone)
-    phones.dial(phone)
-    assert not ears.deaf(phones.ears, 10)
-    old = pair.pbx
-    pair.plug()
-    old.power_on()
-    pair.settle(pair.term + 1)
-    assert not ears.deaf(phones.ears, 15)
-    phones.hang_up(phone)
-    phones.close()
-
-
 def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
     sides = prepaid_call(pair, phone, paid)
@@ -119,6 +102,23 @@ def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     [trunk] = [one for one in books.records() if one["direction"] == "outbound"]
     assert f":{trunk['caller_id_number']}@" in sides[1].remote, trunk
     eventually_none(lambda: books.of_money(paid))
+
+
+def test_a_bye_arrives_after_a_plug_although_its_connection_had_no_registration(pair):
+    phones = Softphones(pair, [phone := "baresip tls"])
+    pair.move()
+    pair.settle(pair.term + 1)
+    # baresip reconnects for its next request, but registers only when that is due.
+    phones.hang_up(phone)
+    phones.dial(phone)
+    assert not ears.deaf(phones.ears, 10)
+    old = pair.pbx
+    pair.plug()
+    old.power_on()
+    pair.settle(pair.term + 1)
+    assert not ears.deaf(phones.ears, 15)
+    phones.hang_up(phone)
+    phones.close()
 
 
 def registrations(pair):
