@@ -27,7 +27,7 @@ impl CdrLoss {
     /// Completes "3 legs ...".
     pub fn description(self) -> &'static str {
         match self {
-            Self::Uncopied => "were in no standby's recent copy",
+            Self::Uncopied => "had no current copy on the standby",
             Self::StandbyFailed => "were lost while the standby had a fault too, or no router",
         }
     }
