@@ -128,7 +128,7 @@ impl Placer {
             let lately = || recent_faults(&self.faults, world.now());
             // The call that was placed first can ring last.
             let mut switches = key.legs.values().copied().chain([at]);
-            let was_apart = lately().any(|fault| parts(fault, world))
+            let was_apart = lately().any(|timed| parts(&timed.fault, world))
                 || switches.any(|switch| lacks_ways_in(lately(), switch));
             let is_excused = was_apart && key.legs.values().all(|earlier| *earlier != at);
             match key.legs.iter().next() {
@@ -182,11 +182,11 @@ fn has_crashed(faults: &[TimedFault], switch: usize, from: Time, to: Time) -> bo
 }
 
 /// Those that can still lead to a second call.
-fn recent_faults(faults: &[TimedFault], now: Time) -> impl Iterator<Item = &Fault> + Clone {
+fn recent_faults(faults: &[TimedFault], now: Time) -> impl Iterator<Item = &TimedFault> + Clone {
     let is_recent = move |TimedFault { at_ms, for_ms, .. }: &&TimedFault| {
         (*at_ms..=at_ms + for_ms + AFTER_PARTITION_MS).contains(&(now.0 / 1_000))
     };
-    faults.iter().filter(is_recent).map(|timed| &timed.fault)
+    faults.iter().filter(is_recent)
 }
 
 /// Whether it cuts a node off from a member or a switch.
@@ -197,14 +197,17 @@ fn parts(fault: &Fault, world: &World) -> bool {
 }
 
 /// Whether a managed switch is cut off by the loss of both its own node and its keeper.
-fn lacks_ways_in<'a>(mut faults: impl Iterator<Item = &'a Fault> + Clone, switch: usize) -> bool {
-    let stops_keeper = |fault: &Fault| match fault {
+fn lacks_ways_in<'a>(faults: impl Iterator<Item = &'a TimedFault> + Clone, switch: usize) -> bool {
+    let stops_keeper = |timed: &&TimedFault| match timed.fault {
         Fault::KillKeeper { place } | Fault::PauseKeeper { place } => {
-            *place == Place::Switch(switch)
+            place == Place::Switch(switch)
         }
         _ => false,
     };
-    faults.clone().any(stops_keeper) && faults.any(|fault| fault.stops(Place::Node(switch)))
+    let of_node = faults.clone().filter(|timed| timed.fault.stops(Place::Node(switch)));
+    faults.filter(stops_keeper).any(|keeper| {
+        of_node.clone().any(|node| node.start() <= keeper.end() && keeper.start() <= node.end())
+    })
 }
 
 #[cfg(test)]
@@ -212,11 +215,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_switch_is_cut_off_only_without_both_its_keeper_and_its_own_node() {
-        let keeper = Fault::KillKeeper { place: Place::Switch(1) };
-        let node = |index| Fault::Kill { place: Place::Node(index) };
-        assert!(lacks_ways_in([&keeper, &node(1)].into_iter(), 1));
-        assert!(!lacks_ways_in([&keeper, &node(0)].into_iter(), 1));
-        assert!(!lacks_ways_in([&keeper, &node(0)].into_iter(), 0));
+    fn a_switch_is_cut_off_only_while_both_its_keeper_and_its_own_node_are_down() {
+        let for_a_second = |at_ms, fault| TimedFault { at_ms, for_ms: 1_000, fault };
+        let keeper = for_a_second(5_000, Fault::KillKeeper { place: Place::Switch(1) });
+        let node = |index, at_ms| for_a_second(at_ms, Fault::Kill { place: Place::Node(index) });
+        assert!(lacks_ways_in([&keeper, &node(1, 4_500)].into_iter(), 1));
+        assert!(!lacks_ways_in([&keeper, &node(1, 3_000)].into_iter(), 1));
+        assert!(!lacks_ways_in([&keeper, &node(1, 7_000)].into_iter(), 1));
+        assert!(!lacks_ways_in([&keeper, &node(0, 4_500)].into_iter(), 1));
+        assert!(!lacks_ways_in([&keeper, &node(0, 4_500)].into_iter(), 0));
     }
 }
