@@ -442,7 +442,11 @@ impl<'a> Session<'a> {
         let sent = Instant::now();
         self.under_way = Some(match pending {
             Ok(pending) => Box::pin(async move {
-                let reply = pending.reply().await;
+                let reply = tokio::select! {
+                    biased;
+                    reply = pending.reply() => reply,
+                    never = switch.allow_for_starvation(sent) => match never {},
+                };
                 switch.link.note_reply(sent.elapsed());
                 match reply {
                     Ok(reply) => Input::Reply(judge(&reply)),
