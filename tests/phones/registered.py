@@ -20,6 +20,7 @@ MEMORY = 30
 def registered(cluster, folder, phones):
     """Registers many phones, and then some of them again."""
     cluster.settle()
+    make_room(cluster.switch)
     logins = [login for number in range(ACCOUNTS) for login in add(cluster, folder, number, phones)]
     users = folder / "users.csv"
     users.write_text("SEQUENTIAL\n" + "".join(f"{';'.join(login)}\n" for login in logins))
@@ -33,6 +34,16 @@ def registered(cluster, folder, phones):
     used = ", ".join(f"{name} {size:.1f} MB" for name, size in more.items())
     assert max(more.values()) < MEMORY, f"the nodes need more memory: {used}"
     return f"{len(logins)} phones, memory of the nodes: {used}"
+
+
+def make_room(switch):
+    """Lets one switch stand in for the several that so many phones would need."""
+    # These phones neither answer pings nor refresh every two minutes.
+    switch.override("internal", "all-reg-options-ping", "false")
+    switch.override("internal", "sip-force-expires-max", 3600)
+    # SQLite prefers this index to that of the users, and then reads every row for each new phone.
+    query = "freeswitch.Dbh('sofia_reg_internal'):query('drop index sr_profile_name')"
+    assert switch.ask(f"lua ~stream:write(tostring({query}))") == "true"
 
 
 def add(cluster, folder, number, phones):

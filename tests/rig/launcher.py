@@ -142,12 +142,15 @@ class ManagedSwitch(Switch):
         finally:
             self.start()
 
+    def override(self, profile, name, value):
+        """Sets a parameter of a SIP profile, as an operator would."""
+        file = self.folder / f"conf/sip_profiles/{profile}.d/{name}.xml"
+        file.write_text(f'<param name="{name}" value="{value}"/>\n')
+        self.ask(f"sofia profile {profile} rescan")
+
     def track_calls(self, is_on):
-        """Sets `track-calls` as an operator's override."""
-        for name in ["internal", "external"]:
-            file = self.folder / f"conf/sip_profiles/{name}.d/tracking.xml"
-            file.write_text(f'<param name="track-calls" value="{str(is_on).lower()}"/>\n')
-            self.ask(f"sofia profile {name} rescan")
+        for profile in ["internal", "external"]:
+            self.override(profile, "track-calls", str(is_on).lower())
 
     def trust_proxy(self, _cluster, address):
         """Names the SIP proxy in front of it, or none."""
