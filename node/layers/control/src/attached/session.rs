@@ -442,11 +442,7 @@ impl<'a> Session<'a> {
         let sent = Instant::now();
         self.under_way = Some(match pending {
             Ok(pending) => Box::pin(async move {
-                let reply = tokio::select! {
-                    biased;
-                    reply = pending.reply() => reply,
-                    never = switch.allow_for_starvation(sent) => match never {},
-                };
+                let reply = pending.reply().await;
                 switch.link.note_reply(sent.elapsed());
                 match reply {
                     Ok(reply) => Input::Reply(judge(&reply)),

@@ -1,11 +1,9 @@
 //! A configured switch, whether this node is attached to it or not.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use fipple_base::boxed;
 use fipple_cluster::keeper::KeeperLink;
 use fipple_cluster::net::{Host, Locked};
 use fipple_protocol::NodeId;
@@ -14,7 +12,7 @@ use fipple_protocol::esl::{Event, names};
 use fipple_protocol::limits::GATE_CHECK_MS;
 use fipple_protocol::peer::Refusal;
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::claims::{Appointment, Deciders};
 use super::congestion::Congestion;
@@ -35,7 +33,6 @@ use crate::switch::commands::SwitchFacts;
 use crate::switch::connection::{Connection, EventSink, Traffic};
 use crate::switch::dump::ChannelDump;
 use crate::switch::fence::InEpoch;
-use crate::switch::login::is_starved;
 use crate::switch::loss::Loss;
 use crate::switch::service::Services;
 use crate::switch::{Fence, SwitchConfig};
@@ -139,20 +136,6 @@ impl Switch {
         match &self.keeper {
             Some(keeper) => Connection::through(keeper, host, config, traffic, sink).await,
             None => Connection::open(host, config, traffic, sink).await,
-        }
-    }
-
-    /// Runs while a reply is awaited, and lengthens the timeouts if the switch is only starved.
-    /// After a sudden shortage, the first slow reply would come too late for that.
-    #[boxed]
-    pub(super) async fn allow_for_starvation(&self, sent: Instant) -> Infallible {
-        let pace = &self.metrics.traffic.pace;
-        loop {
-            sleep(pace.timeout() / 2).await;
-            // A keeper's tunnel hides the login.
-            if self.keeper.is_none() && is_starved(&self.host, &self.config).await {
-                pace.note(sent.elapsed());
-            }
         }
     }
 

@@ -7,7 +7,7 @@ use fipple_cluster::SwitchTrouble::{Crashed, NotRunning, Refused, Silent, Unusab
 use fipple_cluster::net::{BoxStream, Host};
 use fipple_protocol::esl::{Command, Decoder, FrameKind, Secret};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use super::SwitchConfig;
 use super::loss::{Cause, Loss};
@@ -24,10 +24,6 @@ const RESOLVE_TIMEOUT: Duration = Duration::from_secs(7);
 /// once; one that does not is frozen (`tests/fixtures/freeswitch/README.md`, "A slow reader freezes
 /// the switch"). A switch that has been slow gets longer.
 pub const SWITCH_LOGIN_TIMEOUT_MS: u64 = 5_000;
-
-/// A switch with enough CPU time reads the password in under a millisecond. A starved one needs
-/// tens of milliseconds for each byte.
-const PASSWORD_READ_MAX: Duration = Duration::from_millis(250);
 
 /// Connects to the first of the switch's addresses that answers, and logs in. The decoder holds
 /// what the switch has said since.
@@ -52,25 +48,6 @@ pub(super) async fn connect_and_log_in(
         Loss::new(Silent, detail).caused_by(Cause::Frozen)
     })??;
     Ok((stream, decoder))
-}
-
-/// Whether the switch is alive, but short of CPU time. For a frozen one, this never ends.
-pub(crate) async fn is_starved(host: &Host, config: &SwitchConfig) -> bool {
-    let began = Instant::now();
-    let Ok(mut stream) = connect(host, &config.address).await else { return false };
-    greets_but_reads_slowly(&mut stream, &config.password, began.elapsed()).await
-}
-
-async fn greets_but_reads_slowly(
-    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
-    password: &str,
-    round_trip: Duration,
-) -> bool {
-    let mut decoder = Decoder::new();
-    let Ok(greeting @ 1..) = stream.read(decoder.space()).await else { return false };
-    decoder.filled(greeting);
-    let login = log_in(stream, &mut decoder, password);
-    timeout(round_trip + PASSWORD_READ_MAX, login).await.is_err()
 }
 
 async fn connect(host: &Host, address: &str) -> Result<BoxStream, Loss> {
@@ -152,30 +129,7 @@ fn lost_at_login(error: io::Error) -> Loss {
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::sleep;
-
     use super::*;
-
-    /// The verdict on a switch that takes so long to greet, and then to accept the password.
-    async fn seems_starved(greets_ms: u64, accepts_ms: u64, round_trip_ms: u64) -> bool {
-        let (mut ours, mut theirs) = tokio::io::duplex(4096);
-        let switch = async {
-            sleep(Duration::from_millis(greets_ms)).await;
-            theirs.write_all(b"Content-Type: auth/request\n\n").await.unwrap();
-            sleep(Duration::from_millis(accepts_ms)).await;
-            theirs.write_all(b"Content-Type: command/reply\nReply-Text: +OK\n\n").await.unwrap();
-        };
-        let round_trip = Duration::from_millis(round_trip_ms);
-        tokio::join!(greets_but_reads_slowly(&mut ours, "ClueCon", round_trip), switch).0
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_starved_switch_is_told_from_a_distant_one_and_from_one_that_has_thawed() {
-        assert!(seems_starved(100, 600, 0).await);
-        assert!(!seems_starved(1, 1, 0).await);
-        assert!(!seems_starved(600, 600, 600).await);
-        assert!(!seems_starved(60_000, 1, 0).await);
-    }
 
     /// The result of a login when the switch sends these bytes.
     async fn answered(recorded: &[u8]) -> Result<(), Loss> {

@@ -36,7 +36,7 @@ pub(crate) struct Pace(Mutex<VecDeque<(Instant, Duration)>>);
 
 impl Pace {
     /// Notes how long a reply took. True if it was slow.
-    pub(crate) fn note(&self, took: Duration) -> bool {
+    pub(super) fn note(&self, took: Duration) -> bool {
         let is_slow = took >= Duration::from_millis(SWITCH_SLOW_MS);
         if is_slow {
             let mut recent = self.recent();
