@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use fipple_cluster::planted::Planted;
 use fipple_cluster::{SwitchLink, SwitchTrouble};
-use fipple_protocol::esl::{Command, EventFormat};
 use fipple_protocol::gate::GateMessage;
 use fipple_protocol::limits::GATE_ANSWER_MS;
 use fipple_protocol::peer::Refusal;
@@ -33,8 +32,7 @@ use crate::switch::held_gate::HeldGate;
 use crate::switch::loss::Loss;
 use crate::switch::service::{SwitchApi, deliver};
 
-/// How often the event connection is checked, in milliseconds. The check repeats an existing
-/// subscription: the switch answers that like any command, but unlike `api` it delays no events.
+/// How often the event connection is checked, in milliseconds.
 pub const EVENTS_CHECK_MS: u64 = 10_000;
 
 /// How often the table of channels is compared with the switch, in milliseconds, to find changes
@@ -221,7 +219,7 @@ async fn keep(
     tokio::select! {
         biased;
         loss = events.lost() => loss,
-        refusal = prove_alive(events) => refusal.into(),
+        refusal = events.prove_alive(Duration::from_millis(EVENTS_CHECK_MS)) => refusal.into(),
         // Before the appointments, so that a node that has just joined has a lease when it gets
         // calls.
         () = leases.keep() => ended("the task that renews leases"),
@@ -255,18 +253,6 @@ async fn scripts_are_installed(switch: &Switch, attachment: &Attachment) {
             && is_idle()
         {
             return;
-        }
-    }
-}
-
-/// Probes the event connection with a request that needs no API command.
-async fn prove_alive(events: &Connection) -> Refusal {
-    loop {
-        sleep(Duration::from_millis(EVENTS_CHECK_MS)).await;
-        let again =
-            Command::Events { format: EventFormat::Plain, names: &["SHUTDOWN"], subclasses: &[] };
-        if let Err(refusal) = events.command(again).await {
-            return refusal;
         }
     }
 }

@@ -50,6 +50,10 @@ pub const GATE_COMMANDS_RESERVED: usize = 64;
 /// the node makes one. That costs a round trip.
 const GAP_INTERVAL: Duration = Duration::from_millis(SWITCH_SLOW_MS);
 
+/// How many short commands check a switch that has stalled. With 66 bytes in all, the last one is
+/// slow on a switch that needs 15 ms for each byte. Faster than that, a lease renewal shows it.
+const STALL_CHECKS: usize = 3;
+
 /// Takes the events of a connection, in the reader's task: it must not wait.
 pub type EventSink = Box<dyn FnMut(Event<'_>) + Send>;
 
@@ -276,11 +280,16 @@ impl Connection {
     /// # Errors
     /// `TimedOut` if the switch may have received it; any other error if it has not.
     pub(crate) async fn command(&self, command: Command<'_>) -> Result<String, Refusal> {
-        let mut replies = Vec::new();
-        for pending in self.send(&[command])? {
-            replies.push(pending.reply().await?);
+        self.commands(&[command]).await
+    }
+
+    /// The same for several commands. Returns the last reply.
+    async fn commands(&self, commands: &[Command<'_>]) -> Result<String, Refusal> {
+        let mut reply = String::new();
+        for pending in self.send(commands)? {
+            reply = pending.reply().await?;
         }
-        Ok(replies.pop().unwrap_or_default())
+        Ok(reply)
     }
 
     /// Subscribes to these events.
@@ -294,6 +303,24 @@ impl Connection {
             SwitchTrouble::Unusable,
             format_args!("the switch rejected the event subscription: {reply}"),
         ))
+    }
+
+    /// Checks a connection that is subscribed to `SHUTDOWN` at this interval, until it fails.
+    ///
+    /// It is also checked when another connection stalls. A switch that has just run short of CPU
+    /// time needs more than the timeout to read a long command. It reads the short checks sooner,
+    /// and their slow replies lengthen the timeout.
+    pub(crate) async fn prove_alive(&self, interval: Duration) -> Refusal {
+        // Unlike `api`, this delays no events.
+        let check =
+            Command::Events { format: EventFormat::Plain, names: &["SHUTDOWN"], subclasses: &[] };
+        loop {
+            let has_stalled = timeout(interval, self.shared.traffic.pace.stalled()).await.is_ok();
+            let count = if has_stalled { STALL_CHECKS } else { 1 };
+            if let Err(refusal) = self.commands(&[check; STALL_CHECKS][..count]).await {
+                return refusal;
+            }
+        }
     }
 
     /// Asks the switch to leave out the events that have one of these header values. It does not
@@ -387,13 +414,17 @@ impl Pending {
             let replied_at = shared.queues().replied_at;
             replied_at.map_or(began, |at| at.max(began)) + shared.traffic.pace.timeout()
         };
+        let mut until = began + Duration::from_millis(SWITCH_SLOW_MS);
         let problem = loop {
-            match timeout_at(deadline(), &mut reply).await {
+            match timeout_at(until, &mut reply).await {
                 Ok(Ok(reply)) => return Ok(reply),
                 Ok(Err(_)) => break "lost the connection before the reply",
-                Err(_) if Instant::now() < deadline() => {}
-                Err(_) => break "no reply in time",
+                Err(_) => until = deadline(),
             }
+            if until <= Instant::now() {
+                break "no reply in time";
+            }
+            shared.traffic.pace.note_overdue();
         };
         Err(timed_out(&shared.switch, problem))
     }

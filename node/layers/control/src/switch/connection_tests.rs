@@ -35,10 +35,13 @@ pub(in crate::switch) fn connected() -> (Connection, Script) {
 }
 
 fn connected_with(sink: EventSink) -> (Connection, Script) {
+    counted_in(Traffic::default(), sink)
+}
+
+fn counted_in(traffic: Traffic, sink: EventSink) -> (Connection, Script) {
     let (ours, theirs) = tokio::io::duplex(64 * 1024);
     let host = Host::system(&std::env::temp_dir()).unwrap();
-    let connection =
-        Connection::over(Box::new(ours), Decoder::new(), "pbx", &host, Traffic::default(), sink);
+    let connection = Connection::over(Box::new(ours), Decoder::new(), "pbx", &host, traffic, sink);
     (connection, Script(BufReader::new(theirs)))
 }
 
@@ -78,6 +81,39 @@ async fn a_command_waits_as_long_as_the_switch_answers_those_before_it() {
     assert!(!connection.is_behind(), "a REST command defers no call");
     connection.send(&[Command::Api("status")]).unwrap();
     assert!(connection.is_behind(), "a slow switch gets one question at a time");
+}
+
+/// Answers each command once it has read it, at this speed.
+async fn read_slowly(mut script: Script, per_byte: Duration) {
+    loop {
+        let bytes = script.heard().await.len() + "\n\n".len();
+        tokio::time::sleep(per_byte * u32::try_from(bytes).unwrap()).await;
+        script.reply("+OK").await;
+    }
+}
+
+/// The seconds that a lease renewal's 170 bytes are waited for, and whether they get a reply.
+async fn long_command(commands_ms: u64, events_ms: u64) -> (u64, bool) {
+    let traffic = Traffic::default();
+    let [(commands, first), (events, second)] =
+        [(); 2].map(|()| counted_in(traffic.clone(), Box::new(|_| {})));
+    let (began, line) = (Instant::now(), "x".repeat(164));
+    tokio::select! {
+        reply = commands.command(Command::Api(&line)) => (began.elapsed().as_secs(), reply.is_ok()),
+        refusal = events.prove_alive(Duration::from_secs(10)) => panic!("{refusal}"),
+        () = read_slowly(first, Duration::from_millis(commands_ms)) => unreachable!(),
+        () = read_slowly(second, Duration::from_millis(events_ms)) => unreachable!(),
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_switch_that_is_suddenly_starved_gets_more_time_and_a_dead_one_does_not() {
+    for per_byte_ms in (5..=110).step_by(5) {
+        assert!(long_command(per_byte_ms, per_byte_ms).await.1, "{per_byte_ms} ms a byte");
+    }
+    const NEVER: u64 = 60_000;
+    assert_eq!(long_command(NEVER, NEVER).await, (5, false), "frozen");
+    assert_eq!(long_command(NEVER, 0).await, (5, false), "only this connection is dead");
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_cluster::net::Locked;
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// How long a command may wait for the reply of a switch that has been quick, in milliseconds. The
@@ -29,12 +30,30 @@ const REMEMBERED: Duration = Duration::from_secs(60);
 /// frozen sees slow replies in only one.
 const SLOW_SECONDS_WARNED: usize = 3;
 
-/// The slow replies of one switch, on all connections: when each came, and how long it took. Only
-/// the slowest of each second is kept.
+/// The slow replies of one switch, on all connections.
 #[derive(Debug, Default)]
-pub(crate) struct Pace(Mutex<VecDeque<(Instant, Duration)>>);
+pub(crate) struct Pace {
+    /// When each came, and how long it took. Only the slowest of each second is kept.
+    slow: Mutex<VecDeque<(Instant, Duration)>>,
+    overdue: Notify,
+}
 
 impl Pace {
+    /// Notes that a reply has not come within [`SWITCH_SLOW_MS`].
+    pub(super) fn note_overdue(&self) {
+        self.overdue.notify_one();
+    }
+
+    /// Waits until a reply is overdue, although the switch has been quick so far.
+    pub(super) async fn stalled(&self) {
+        loop {
+            self.overdue.notified().await;
+            if self.recent().is_empty() {
+                return;
+            }
+        }
+    }
+
     /// Notes how long a reply took. True if it was slow.
     pub(super) fn note(&self, took: Duration) -> bool {
         let is_slow = took >= Duration::from_millis(SWITCH_SLOW_MS);
@@ -72,7 +91,7 @@ impl Pace {
     }
 
     fn recent(&self) -> MutexGuard<'_, VecDeque<(Instant, Duration)>> {
-        let mut recent = self.0.locked();
+        let mut recent = self.slow.locked();
         recent.retain(|(at, _)| at.elapsed() < REMEMBERED);
         recent
     }
