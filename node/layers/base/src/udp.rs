@@ -58,6 +58,14 @@ impl Socket {
     }
 }
 
+/// The wildcard address from which to reach these. It is IPv6 only if none of them is IPv4.
+pub fn any_source(addresses: &[SocketAddr]) -> IpAddr {
+    match addresses.iter().any(SocketAddr::is_ipv4) {
+        true => Ipv4Addr::UNSPECIFIED.into(),
+        false => Ipv6Addr::UNSPECIFIED.into(),
+    }
+}
+
 /// Sends a request to each address in turn, until `parse` accepts a response. IPv6 addresses are
 /// used only if there are no others. The caller sets the timeout.
 pub async fn ask<T>(
@@ -77,10 +85,7 @@ pub async fn ask_from<T>(
     contents: &[u8],
     parse: impl Fn(&[u8]) -> Option<T>,
 ) -> io::Result<T> {
-    let source = source.unwrap_or(match addresses.iter().any(SocketAddr::is_ipv4) {
-        true => Ipv4Addr::UNSPECIFIED.into(),
-        false => Ipv6Addr::UNSPECIFIED.into(),
-    });
+    let source = source.unwrap_or_else(|| any_source(&addresses));
     let socket = Socket::bind(host, (source, 0).into())?;
     let usable = addresses.into_iter().filter(|address| address.is_ipv4() == source.is_ipv4());
     for destination in usable.cycle() {

@@ -10,17 +10,15 @@ use std::ops::RangeInclusive;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use fipple_base::udp;
 use fipple_cluster::net::activity::{cpu_ticks, udp_backlogs};
-use fipple_model::Transport;
-use fipple_pbx::carriers::options;
 use fipple_services::managed::folder::Process;
 use fipple_services::managed::problem::Problem;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::addresses::Interfaces;
 use super::plan::Plan;
 use super::recovery::State;
+use super::sip_ping::Pinger;
 use super::{Keeper, ProblemSlot};
 
 /// Pings are counted, not seconds, because the keeper may have stood still too.
@@ -61,14 +59,15 @@ fn has_stopped(samples: &[Sample]) -> bool {
 
 pub(super) async fn watch(keeper: &Keeper<'_>, problem: &ProblemSlot) -> Infallible {
     let (mut samples, mut missed, mut has_answered) = (Vec::new(), 0, false);
-    for number in 0..=u64::MAX {
+    let mut pinger = Pinger::default();
+    loop {
         let (next, state) = (Instant::now() + PING_INTERVAL, *keeper.recovery.state.borrow());
         let is_watched = matches!(state, State::Serving(_) | State::Unknown);
         has_answered &= is_watched;
         let plan = keeper.folder.read::<Plan>().ok().flatten().filter(|_| is_watched);
         let is_local = |plan: &Plan| Interfaces::now().is_ok_and(|own| own.has(plan.core.address));
         match plan.filter(is_local) {
-            Some(plan) if !answers(keeper, &plan, number).await => {
+            Some(plan) if !pinger.ping(&keeper.host, &sip_ports(&plan), next).await => {
                 // A firewall may drop the pings, and an idle switch hardly runs.
                 missed += u32::from(has_answered || state == State::Unknown);
                 samples.extend(sample(keeper, &plan));
@@ -88,7 +87,6 @@ pub(super) async fn watch(keeper: &Keeper<'_>, problem: &ProblemSlot) -> Infalli
         problem.send_replace((missed >= IDLE_PATIENCE).then(|| Problem::unresponsive("SIP")));
         sleep_until(next).await;
     }
-    std::future::pending().await
 }
 
 async fn kill(Keeper { folder, machine, recovery, .. }: &Keeper<'_>) {
@@ -108,12 +106,8 @@ async fn kill(Keeper { folder, machine, recovery, .. }: &Keeper<'_>) {
     }
 }
 
-async fn answers(keeper: &Keeper<'_>, plan: &Plan, number: u64) -> bool {
-    let ports = plan.listeners.iter().map(|it| SocketAddr::new(it.address, it.sip_port));
-    let id = format!("keeper-{}-{number}", std::process::id());
-    let request = options::request(&plan.core.address, Transport::Udp, &id);
-    let asked = udp::ask(&keeper.host, ports.collect(), request.as_bytes(), options::response);
-    matches!(timeout(PING_INTERVAL, asked).await, Ok(Ok(_)))
+fn sip_ports(plan: &Plan) -> Vec<SocketAddr> {
+    plan.listeners.iter().map(|it| SocketAddr::new(it.address, it.sip_port)).collect()
 }
 
 fn sample(keeper: &Keeper<'_>, plan: &Plan) -> Option<Sample> {

@@ -41,6 +41,7 @@ mod recovery;
 mod removal;
 mod router;
 mod shared_logins;
+mod sip_ping;
 mod supervisor;
 
 use std::convert::Infallible;
