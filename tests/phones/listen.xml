@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Calls [service] without a login, and listens until the switch hangs up. -->
+<!-- Calls [service] without a login, and listens until the switch hangs up. It offers RFC 4733, or
+     fipple would detect in-band DTMF, which the plain dialplan beside it does not. -->
 <scenario name="listen">
   <send retrans="500"><![CDATA[
 INVITE sip:[service]@[remote_ip]:[remote_port] SIP/2.0
@@ -18,7 +19,8 @@ o=- 1 1 IN IP4 [local_ip]
 s=-
 c=IN IP4 [media_ip]
 t=0 0
-m=audio [media_port] RTP/AVP 0
+m=audio [media_port] RTP/AVP 0 101
+a=rtpmap:101 telephone-event/8000
 ]]></send>
   <recv response="100" optional="true"/>
   <recv response="180" optional="true"/>
