@@ -114,6 +114,16 @@ impl Board {
         updates
     }
 
+    /// Raises those of these problems that have lasted. It leaves all other notices as they are.
+    pub(super) fn raise(&mut self, findings: Vec<Notice>, now_ms: u64) -> Vec<Update> {
+        let new = findings.into_iter().filter(|it| !self.open.contains_key(&it.key));
+        let lasting = new.filter_map(|notice| {
+            let since_ms = *self.differing.entry(notice.key.clone()).or_insert(now_ms);
+            (now_ms.abs_diff(since_ms) >= HOLD_MS).then(|| Update::Tell(notice.since(since_ms)))
+        });
+        lasting.collect()
+    }
+
     fn onset(&self, finding: &Notice, now_ms: u64) -> u64 {
         match self.open.get(&finding.key) {
             Some((open, _)) => open.since_ms,
@@ -185,6 +195,19 @@ mod tests {
 
     fn probe() -> Notice {
         Notice::new("probe//all/a~b", "", "", "")
+    }
+
+    #[test]
+    fn a_problem_is_raised_once_between_rounds_and_no_other_is_cleared() {
+        let (mut board, switches) = (Board::default(), Switches::default());
+        let busy = || Notice::new("switch_busy/a", "", "", "");
+        board.stored(probe(), 0);
+        assert_eq!(board.raise(vec![busy()], 1_000), []);
+        let raised = busy().since(1_000);
+        assert_eq!(board.raise(vec![busy()], 1_000 + HOLD_MS), [Update::Tell(raised.clone())]);
+        board.stored(raised, 1_000 + HOLD_MS);
+        assert_eq!(board.raise(vec![busy()], 3 * HOLD_MS), []);
+        assert_eq!(board.compare(vec![busy(), probe()], &switches, 4 * HOLD_MS), []);
     }
 
     #[test]

@@ -90,7 +90,7 @@ impl Notices {
         found
     }
 
-    fn about_switch_load(&self) -> Vec<Notice> {
+    pub(super) fn about_switch_load(&self) -> Vec<Notice> {
         let mut found = Vec::new();
         for (switch, shortage) in self.calls.busy_switches() {
             found.push(Notice::new(

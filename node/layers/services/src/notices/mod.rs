@@ -81,7 +81,8 @@ use fipple_store::journal::{Entry, Kind, Log, Search};
 use futures_util::future::join;
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
 pub use returning::how_to_replace;
-use tokio::time::sleep;
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
 
 use crate::runtime::feature::Startup;
 use crate::runtime::health::{self, HealthCheck};
@@ -89,6 +90,9 @@ pub(crate) use crate::runtime::notice::Notice;
 
 /// How often a node looks at what it has in memory, and for signs of failing calls.
 const ROUND: Duration = Duration::from_secs(15);
+
+/// How often it looks at its switches' load while a round waits for answers.
+const SLOW_ROUND: Duration = Duration::from_secs(5);
 
 /// In every so many rounds it also asks switches, accounts and the log: more often while that finds
 /// something critical, and in each round while something changes.
@@ -119,7 +123,6 @@ pub struct Notices {
 #[derive(Default)]
 struct Watch {
     checks: Vec<Arc<dyn HealthCheck>>,
-    board: Board,
     /// Whether it looked at the cluster in the last round; none before the first.
     was_lead: Option<bool>,
     /// What it found when it last looked thoroughly.
@@ -132,7 +135,6 @@ impl Watch {
         let is_critical =
             self.thorough.iter().any(|it| it.severity == operator::Severity::Critical);
         round.is_multiple_of(if is_critical { CRITICAL_ROUNDS } else { THOROUGH_ROUNDS })
-            || self.board.is_undecided()
     }
 }
 
@@ -231,37 +233,62 @@ impl Notices {
     }
 
     async fn keep_looking(&self, checks: Vec<Arc<dyn HealthCheck>>) {
-        let mut watch = Watch { checks, ..Watch::default() };
+        let (mut watch, mut board) = (Watch { checks, ..Watch::default() }, Board::default());
         for round in (0..THOROUGH_ROUNDS).cycle() {
             sleep(ROUND).await;
-            if let Err(error) = self.look(&mut watch, round).await {
+            if let Err(error) = self.look(&mut watch, &mut board, round).await {
                 tracing::warn!(%error, "cannot update the notices, retrying");
             }
         }
     }
 
-    async fn look(&self, watch: &mut Watch, round: u32) -> Result<(), Error> {
+    async fn look(&self, watch: &mut Watch, board: &mut Board, round: u32) -> Result<(), Error> {
         let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
-        let is_thorough =
-            is_lead && (self.have_trunks_changed(&mut watch.trunks).await || watch.is_due(round));
+        let is_due = watch.is_due(round) || board.is_undecided();
+        let (is_first, (asking, asked)) = (watch.was_lead.is_none(), oneshot::channel());
+        let ask = async {
+            let _asking = asking;
+            self.ask_around(watch, is_lead, is_due).await
+        };
+        let warn = async {
+            // Before the first round, the board does not know what people have been told.
+            if !is_first {
+                self.warn_of_load(board, asked).await;
+            }
+        };
+        let (found, is_thorough) = join(ask, warn).await.0?;
         // Another node may have been the lead meanwhile, as on the other side of a partition.
-        if watch.was_lead != Some(is_lead) || is_thorough {
+        if is_thorough {
             let all = Search { spares_edges: true, ..Search::all(None) };
             let (stored, _) = self.stored(all).await?;
             let is_own = |(notice, _): &(Notice, u64)| {
                 notice.node == own || is_lead && notice.node.is_empty()
             };
-            watch.board.resume(stored.into_iter().filter(is_own));
-            watch.thorough =
-                if is_lead { self.look_thoroughly(&watch.checks).await? } else { Vec::new() };
+            board.resume(stored.into_iter().filter(is_own));
             watch.was_lead = Some(is_lead);
         }
-        let mut findings = self.about_machine(&watch.checks);
-        findings.extend(self.about_site().await);
-        findings.extend(self.about_missing_policy().await);
-        for Notice { shown: finding, .. } in &mut findings {
-            (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
+        let mut findings = self.as_own(self.about_machine(&watch.checks));
+        findings.extend(found);
+        let now_ms = self.log.now_ms();
+        let updates = board.compare(findings, &self.catalog.now(), now_ms);
+        self.carry_out_all(board, updates, now_ms).await
+    }
+
+    /// The findings that need a switch, a disk or another node, and whether the look was thorough.
+    async fn ask_around(
+        &self,
+        watch: &mut Watch,
+        is_lead: bool,
+        is_due: bool,
+    ) -> Result<(Vec<Notice>, bool), Error> {
+        let is_thorough = is_lead && (self.have_trunks_changed(&mut watch.trunks).await || is_due)
+            || watch.was_lead != Some(is_lead);
+        if is_thorough {
+            watch.thorough =
+                if is_lead { self.look_thoroughly(&watch.checks).await? } else { Vec::new() };
         }
+        let mut findings = self.as_own(self.about_site().await);
+        findings.extend(self.as_own(self.about_missing_policy().await.into_iter().collect()));
         if is_lead {
             findings.extend(self.about_members_and_switches().await);
             findings.extend(self.about_storage());
@@ -276,12 +303,40 @@ impl Notices {
             findings.extend(self.about_phones().await);
             findings.extend(watch.thorough.iter().cloned());
         }
-        let (now_ms, switches) = (self.log.now_ms(), self.catalog.now());
+        Ok((findings, is_thorough))
+    }
+
+    /// A starved switch can hold up a round for minutes. The notice that says why must not wait.
+    async fn warn_of_load(&self, board: &mut Board, mut round_ends: oneshot::Receiver<()>) {
+        while timeout(SLOW_ROUND, &mut round_ends).await.is_err() {
+            let now_ms = self.log.now_ms();
+            let updates = board.raise(self.as_own(self.about_switch_load()), now_ms);
+            if let Err(error) = self.carry_out_all(board, updates, now_ms).await {
+                tracing::warn!(%error, "cannot update the notices, retrying");
+            }
+        }
+    }
+
+    /// Marks findings as this node's, so that no other node clears them.
+    fn as_own(&self, mut findings: Vec<Notice>) -> Vec<Notice> {
+        let own = self.cluster.local().to_string();
+        for Notice { shown: finding, .. } in &mut findings {
+            (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
+        }
+        findings
+    }
+
+    async fn carry_out_all(
+        &self,
+        board: &mut Board,
+        updates: Vec<Update>,
+        now_ms: u64,
+    ) -> Result<(), Error> {
         let mut outcome = Ok(());
-        for update in watch.board.compare(findings, &switches, now_ms) {
+        for update in updates {
             // One that fails must not keep people from hearing of the others.
             match self.carry_out(update, now_ms).await {
-                Ok(notice) => watch.board.stored(notice, now_ms),
+                Ok(notice) => board.stored(notice, now_ms),
                 Err(error) => outcome = Err(error),
             }
         }
