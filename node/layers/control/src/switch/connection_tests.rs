@@ -99,6 +99,7 @@ async fn long_command(commands_ms: u64, events_ms: u64) -> (u64, bool) {
         [(); 2].map(|()| counted_in(traffic.clone(), Box::new(|_| {})));
     let (began, line) = (Instant::now(), "x".repeat(164));
     tokio::select! {
+        biased;
         reply = commands.command(Command::Api(&line)) => (began.elapsed().as_secs(), reply.is_ok()),
         refusal = events.prove_alive(Duration::from_secs(10)) => panic!("{refusal}"),
         () = read_slowly(first, Duration::from_millis(commands_ms)) => unreachable!(),
