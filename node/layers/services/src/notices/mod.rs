@@ -91,8 +91,8 @@ pub(crate) use crate::runtime::notice::Notice;
 /// How often a node looks at what it has in memory, and for signs of failing calls.
 const ROUND: Duration = Duration::from_secs(15);
 
-/// How often it looks at its switches' load while a round waits for answers.
-const SLOW_ROUND: Duration = Duration::from_secs(5);
+/// How often it looks at its switches' load.
+const LOAD_ROUND: Duration = Duration::from_secs(5);
 
 /// In every so many rounds it also asks switches, accounts and the log: more often while that finds
 /// something critical, and in each round while something changes.
@@ -235,20 +235,21 @@ impl Notices {
     async fn keep_looking(&self, checks: Vec<Arc<dyn HealthCheck>>) {
         let (mut watch, mut board) = (Watch { checks, ..Watch::default() }, Board::default());
         for round in (0..THOROUGH_ROUNDS).cycle() {
-            sleep(ROUND).await;
             if let Err(error) = self.look(&mut watch, &mut board, round).await {
                 tracing::warn!(%error, "cannot update the notices, retrying");
             }
         }
     }
 
+    /// Waits for the next round, and carries it out.
     async fn look(&self, watch: &mut Watch, board: &mut Board, round: u32) -> Result<(), Error> {
-        let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
         let is_due = watch.is_due(round) || board.is_undecided();
         let (is_first, (asking, asked)) = (watch.was_lead.is_none(), oneshot::channel());
         let ask = async {
             let _asking = asking;
-            self.ask_around(watch, is_lead, is_due).await
+            sleep(ROUND).await;
+            let is_lead = self.is_lead();
+            self.ask_around(watch, is_lead, is_due).await.map(|found| (is_lead, found))
         };
         let warn = async {
             // Before the first round, the board does not know what people have been told.
@@ -256,11 +257,12 @@ impl Notices {
                 self.warn_of_load(board, asked).await;
             }
         };
-        let (found, is_thorough) = join(ask, warn).await.0?;
+        let (is_lead, (found, is_thorough)) = join(ask, warn).await.0?;
         // Another node may have been the lead meanwhile, as on the other side of a partition.
         if is_thorough {
             let all = Search { spares_edges: true, ..Search::all(None) };
             let (stored, _) = self.stored(all).await?;
+            let own = self.cluster.local().to_string();
             let is_own = |(notice, _): &(Notice, u64)| {
                 notice.node == own || is_lead && notice.node.is_empty()
             };
@@ -308,7 +310,7 @@ impl Notices {
 
     /// A starved switch can hold up a round for minutes. The notice that says why must not wait.
     async fn warn_of_load(&self, board: &mut Board, mut round_ends: oneshot::Receiver<()>) {
-        while timeout(SLOW_ROUND, &mut round_ends).await.is_err() {
+        while timeout(LOAD_ROUND, &mut round_ends).await.is_err() {
             let now_ms = self.log.now_ms();
             let updates = board.raise(self.as_own(self.about_switch_load()), now_ms);
             if let Err(error) = self.carry_out_all(board, updates, now_ms).await {
