@@ -17,8 +17,8 @@
 --   API: lua fipple_stream.lua version
 --
 -- The ticket is sealed, and tells the node everything. The key fipple_audio/nodes in the switch's
--- hash has the addresses of the nodes: "<those in the switch's zone>;<the others>", each with
--- commas.
+-- hash has the addresses of the nodes: "<those in the switch's zone>;<the others> <those that are
+-- down>", each with commas. The last part may be missing.
 
 local VERSION = "fipple_stream 1"
 
@@ -62,10 +62,9 @@ local function rank_of(node)
 end
 
 -- The best node that has not failed in this round. Those that the stream has lost come last.
-local function choose(failed, lost)
-  local near, far = api:execute("hash", "select/fipple_audio/nodes"):match("^(%S*);(%S*)")
+local function best_of(lists, failed, lost)
   local best, best_rank
-  for distance, nodes in ipairs({ near or "", far or "" }) do
+  for distance, nodes in ipairs(lists) do
     for node in nodes:gmatch("[^,]+") do
       local rank = ((lost[node] or 0) * 2 + distance) * 65536 + rank_of(node)
       if not failed[node] and (not best or rank < best_rank) then
@@ -74,6 +73,14 @@ local function choose(failed, lost)
     end
   end
   return best
+end
+
+-- A node that seems down may only be cut off from the attached one. But a dead one costs up to two
+-- seconds, so they get one try, after all others.
+local function choose(failed, lost, is_first_round)
+  local list = api:execute("hash", "select/fipple_audio/nodes")
+  local near, far, down = list:match("^(%S*);(%S*) ?(%S*)")
+  return best_of({ near, far }, failed, lost) or is_first_round and best_of({ down }, failed, lost)
 end
 
 -- FreeSWITCH counts whole seconds of its clock, so a timeout of 2 is between one and two.
@@ -88,7 +95,7 @@ end
 local function carry(call, goes_on, pause)
   local failed, lost, attempt, losses, rounds, was_unreachable = {}, {}, 0, 0, 0, false
   while goes_on() and losses < LOSSES_MAX do
-    local node = choose(failed, lost)
+    local node = choose(failed, lost, rounds == 0)
     if node then
       attempt, failed[node] = attempt + 1, true
       local cause = call(node, attempt)

@@ -29,13 +29,28 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// The living nodes that carry sound for a switch: those in its zone, and the others. An edge gets
 /// only the callers of its own switches.
 pub fn media_nodes_for(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
+    nodes_in_state(members, switch, MemberState::Alive)
+}
+
+/// The value for [`PLACE`]. Nodes that are down come last, because the switch may still reach them.
+/// They follow a space, at which older scripts stop reading.
+fn list_for(members: &Members, switch: &str) -> Inert {
+    let join = |nodes: &[SocketAddr]| Inert::join(nodes.iter().map(|it| inert!("{},", it)), "");
+    let [near, far] = media_nodes_for(members, switch);
+    let mut down = nodes_in_state(members, switch, MemberState::Down).concat();
+    down.retain(|address| !near.contains(address) && !far.contains(address));
+    let living = inert!("{};{}", join(&near), join(&far));
+    if down.is_empty() { living } else { inert!("{} {}", living, join(&down)) }
+}
+
+fn nodes_in_state(members: &Members, switch: &str, state: MemberState) -> [Vec<SocketAddr>; 2] {
     let own = |member: &Member| member.switches.iter().any(|fact| fact.name == switch);
     let facts = members.all.values().flat_map(|member| &member.switches);
     let zone = { facts }.find(|fact| fact.name == switch).map(|fact| &fact.zone);
     let has_full_member =
         members.all.values().any(|one| one.role == Role::Full && one.has_switch(switch));
     let mut lists = [Vec::new(), Vec::new()];
-    for member in members.all.values().filter(|member| member.state == MemberState::Alive) {
+    for member in members.all.values().filter(|member| member.state == state) {
         // An edge names its switches itself.
         if member.role == Role::Full || own(member) && !has_full_member {
             // A switch finds the default only if a node runs on its own machine.
@@ -63,13 +78,7 @@ impl SwitchService for SoundNodes {
         let (mut members, mut told, mut due) =
             (cluster.members(), Inert::from(";"), Instant::now());
         loop {
-            let mut list = Inert::default();
-            for (addresses, end) in
-                media_nodes_for(&members.borrow_and_update(), switch).iter().zip([";", ""])
-            {
-                let nodes = Inert::join(addresses.iter().map(|address| inert!("{},", address)), "");
-                list = inert!("{}{}{}", list, nodes, Inert::from(end));
-            }
+            let list = list_for(&members.borrow_and_update(), switch);
             if Instant::now() >= due || list != told {
                 let is_news = list != ";" || list != told;
                 if is_news && api.run(inert!("hash insert/{}/{}", PLACE, list)).await.is_err() {
@@ -137,5 +146,6 @@ mod tests {
         };
         assert_eq!(ports("fs1"), [vec![1], vec![2]]);
         assert_eq!(ports("fs3"), [vec![4], vec![1, 2]]);
+        assert_eq!(list_for(&members, "fs1"), "192.0.2.1:1,;192.0.2.1:2, 192.0.2.1:3,");
     }
 }
