@@ -75,8 +75,8 @@ local function best_of(lists, failed, lost)
   return best
 end
 
--- A node that seems down may only be cut off from the attached one. But a dead one costs up to two
--- seconds, so they get one try, after all others.
+-- The switch may still reach a node that the attached node cannot. Trying a dead one costs up to
+-- two seconds, so nodes that are down get one try, after all others.
 local function choose(failed, lost, is_first_round)
   local list = api:execute("hash", "select/fipple_audio/nodes")
   local near, far, down = list:match("^(%S*);(%S*) ?(%S*)")
