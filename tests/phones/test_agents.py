@@ -362,3 +362,15 @@ def test_a_stream_and_its_callflow_continue_on_another_node(scene, strike):
             return
         scene.company.forget()
     pytest.fail("each call has involved all nodes")
+
+
+def test_the_roster_is_the_last_resort(scene):
+    """The attached node takes all nodes for down, but the switch still reaches them."""
+    listed = scene.switch.ask("hash select/fipple_audio/nodes")
+    _, roster = listed.split()
+    scene.switch.ask(f"hash insert/fipple_audio/nodes/; {roster}")
+    try:
+        _, stream = scene.call("300")
+        wait_for("the program hears the caller", lambda: stream.hears() == "101")
+    finally:
+        scene.switch.ask(f"hash insert/fipple_audio/nodes/{listed}")

@@ -17,8 +17,8 @@
 --   API: lua fipple_stream.lua version
 --
 -- The ticket is sealed, and tells the node everything. The key fipple_audio/nodes in the switch's
--- hash has the addresses of the nodes: "<those in the switch's zone>;<the others> <those that are
--- down>", each with commas. The last part may be missing.
+-- hash has the addresses of the nodes: "<those in the switch's zone>;<the others> <roster>", each
+-- with commas. The roster also has nodes that are down, as <ID>@<address>. It may be missing.
 
 local VERSION = "fipple_stream 1"
 
@@ -79,8 +79,9 @@ end
 -- two seconds, so nodes that are down get one try, after all others.
 local function choose(failed, lost, is_first_round)
   local list = api:execute("hash", "select/fipple_audio/nodes")
-  local near, far, down = list:match("^(%S*);(%S*) ?(%S*)")
-  return best_of({ near, far }, failed, lost) or is_first_round and best_of({ down }, failed, lost)
+  local near, far, roster = list:gsub("%x+@", ""):match("^(%S*);(%S*) ?(%S*)")
+  return best_of({ near, far }, failed, lost)
+    or is_first_round and best_of({ roster }, failed, lost)
 end
 
 -- FreeSWITCH counts whole seconds of its clock, so a timeout of 2 is between one and two.

@@ -1,6 +1,7 @@
 //! Tells each attached switch which nodes carry sound. The switch remembers them when all nodes
 //! that control its calls are dead.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -9,7 +10,7 @@ use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_protocol::{Inert, inert};
+use fipple_protocol::{Inert, NodeId, inert};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::feature::{self, Inboxes, Startup};
@@ -26,40 +27,92 @@ const REPEAT: Duration = Duration::from_secs(60);
 /// The pause after a failed update of the switch.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// The living nodes that carry sound for a switch: those in its zone, and the others. An edge gets
-/// only the callers of its own switches.
+/// How long a node that is down stays the switch's last resort. Trying it delays a stream, and its
+/// address may have gone to another machine.
+const LAST_RESORT_FOR: Duration = Duration::from_secs(3600);
+
+/// The living nodes that carry sound for a switch: those in its zone, and the others.
 pub fn media_nodes_for(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
-    nodes_in_state(members, switch, MemberState::Alive)
-}
-
-/// The value for [`PLACE`]. Nodes that are down come last, because the switch may still reach them.
-/// They follow a space, at which older scripts stop reading.
-fn list_for(members: &Members, switch: &str) -> Inert {
-    let join = |nodes: &[SocketAddr]| Inert::join(nodes.iter().map(|it| inert!("{},", it)), "");
-    let [near, far] = media_nodes_for(members, switch);
-    let mut down = nodes_in_state(members, switch, MemberState::Down).concat();
-    down.retain(|address| !near.contains(address) && !far.contains(address));
-    let living = inert!("{};{}", join(&near), join(&far));
-    if down.is_empty() { living } else { inert!("{} {}", living, join(&down)) }
-}
-
-fn nodes_in_state(members: &Members, switch: &str, state: MemberState) -> [Vec<SocketAddr>; 2] {
-    let own = |member: &Member| member.switches.iter().any(|fact| fact.name == switch);
     let facts = members.all.values().flat_map(|member| &member.switches);
     let zone = { facts }.find(|fact| fact.name == switch).map(|fact| &fact.zone);
-    let has_full_member =
-        members.all.values().any(|one| one.role == Role::Full && one.has_switch(switch));
     let mut lists = [Vec::new(), Vec::new()];
-    for member in members.all.values().filter(|member| member.state == state) {
-        // An edge names its switches itself.
-        if member.role == Role::Full || own(member) && !has_full_member {
-            // A switch finds the default only if a node runs on its own machine.
-            let is_far = zone != Some(&member.zone) || member.stream_address == Some(BESIDE_SWITCH);
-            let list = &mut lists[usize::from(is_far)];
-            list.extend(member.stream_address.filter(|address| !list.contains(address)));
+    for (member, address) in carriers(members, switch) {
+        // A switch finds the default only if a node runs on its own machine.
+        let is_far = zone != Some(&member.zone) || address == BESIDE_SWITCH;
+        let list = &mut lists[usize::from(is_far)];
+        if member.state == MemberState::Alive && !list.contains(&address) {
+            list.push(address);
         }
     }
     lists
+}
+
+/// The members that may carry sound for a switch, in any state. An edge gets only the callers of
+/// its own switches.
+fn carriers<'a>(
+    members: &'a Members,
+    switch: &'a str,
+) -> impl Iterator<Item = (&'a Member, SocketAddr)> {
+    let has_full_member =
+        members.all.values().any(|one| one.role == Role::Full && one.has_switch(switch));
+    members.all.values().filter_map(move |member| {
+        // An edge names its switches itself.
+        let is_own = member.switches.iter().any(|fact| fact.name == switch) && !has_full_member;
+        Some((member, member.stream_address.filter(|_| member.role == Role::Full || is_own)?))
+    })
+}
+
+/// The nodes that carry sound or recently did, and when each was last up. The switch may still
+/// reach one that this node cannot.
+#[derive(Default)]
+struct Roster(BTreeMap<NodeId, (SocketAddr, Instant)>);
+
+impl Roster {
+    /// Takes over what the switch was told before. A node that restarts during a partition has not
+    /// heard of the other side.
+    fn inherit(&mut self, list: &str, now: Instant) {
+        let (_living, roster) = list.trim().split_once(' ').unwrap_or_default();
+        for (node, address) in roster.split(',').filter_map(|entry| entry.split_once('@')) {
+            if let (Ok(node), Ok(address)) = (node.parse(), address.parse()) {
+                self.0.entry(node).or_insert((address, now));
+            }
+        }
+    }
+
+    fn update(&mut self, members: &Members, switch: &str, now: Instant) {
+        let earlier = self.0.extract_if(.., |node, _| members.all.contains_key(node));
+        let earlier: BTreeMap<_, _> = earlier.collect();
+        for (member, address) in carriers(members, switch) {
+            let last_up = match member.state {
+                MemberState::Alive => now,
+                MemberState::Down => earlier.get(&member.id).map_or(now, |(_, at)| *at),
+                MemberState::Leaving => continue,
+            };
+            self.0.insert(member.id, (address, last_up));
+        }
+    }
+
+    /// The value for [`PLACE`]. The roster follows a space, at which older scripts stop reading.
+    fn list(
+        &mut self,
+        members: &Members,
+        is_enrolled: impl Fn(NodeId) -> bool,
+        switch: &str,
+        now: Instant,
+    ) -> Inert {
+        self.update(members, switch, now);
+        self.0.retain(|node, _| is_enrolled(*node));
+        let join =
+            |nodes: Vec<SocketAddr>| Inert::join(nodes.iter().map(|it| inert!("{},", it)), "");
+        let [near, far] = media_nodes_for(members, switch).map(join);
+        let recent = self.0.iter().filter(|(_, (_, at))| now - *at < LAST_RESORT_FOR);
+        let recent = Inert::join(recent.map(|(node, (at, _))| inert!("{}@{},", node, at)), "");
+        if recent.is_empty() {
+            inert!("{};{}", near, far)
+        } else {
+            inert!("{};{} {}", near, far, recent)
+        }
+    }
 }
 
 /// Its name in 0.3.0, which stays a public path.
@@ -74,13 +127,26 @@ pub(crate) struct SoundNodes(Arc<OnceLock<Cluster>>);
 impl SwitchService for SoundNodes {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let Some(cluster) = self.0.get() else { return std::future::pending().await };
+        let (mut members, registry) = (cluster.members(), cluster.registry());
+        let (mut roster, mut has_inherited) = (Roster::default(), false);
         // An empty list is only written over another one. Most clusters never have a stream.
-        let (mut members, mut told, mut due) =
-            (cluster.members(), Inert::from(";"), Instant::now());
+        let (mut told, mut due) = (Inert::from(";"), Instant::now());
         loop {
-            let list = list_for(&members.borrow_and_update(), switch);
+            let is_enrolled = |node| registry.borrow().member(node).is_some();
+            let current = members.borrow_and_update().clone();
+            let list = roster.list(&current, is_enrolled, switch, Instant::now());
+            let is_news = list != ";" || list != told;
+            if is_news && !has_inherited {
+                match api.run(inert!("hash select/{}", PLACE)).await {
+                    Ok(earlier) => {
+                        roster.inherit(&earlier, Instant::now());
+                        has_inherited = true;
+                    }
+                    Err(_) => sleep(RETRY_PAUSE).await,
+                }
+                continue;
+            }
             if Instant::now() >= due || list != told {
-                let is_news = list != ";" || list != told;
                 if is_news && api.run(inert!("hash insert/{}/{}", PLACE, list)).await.is_err() {
                     sleep(RETRY_PAUSE).await;
                     continue;
@@ -108,7 +174,6 @@ impl feature::Feature for SoundNodes {
 #[cfg(test)]
 mod tests {
     use fipple_cluster::{SwitchFact, SwitchLink};
-    use fipple_protocol::NodeId;
 
     use super::*;
 
@@ -146,6 +211,46 @@ mod tests {
         };
         assert_eq!(ports("fs1"), [vec![1], vec![2]]);
         assert_eq!(ports("fs3"), [vec![4], vec![1, 2]]);
-        assert_eq!(list_for(&members, "fs1"), "192.0.2.1:1,;192.0.2.1:2, 192.0.2.1:3,");
+    }
+
+    fn id(number: u8) -> NodeId {
+        NodeId::from_bytes([number; 16])
+    }
+
+    fn members(states: &[(u8, MemberState)]) -> Members {
+        let member = |&(number, state): &(u8, MemberState)| {
+            let stream_address = Some(SocketAddr::from(([192, 0, 2, number], 7402)));
+            (id(number), Member { state, stream_address, ..Member::example(id(number)) })
+        };
+        Members { all: states.iter().map(member).collect() }
+    }
+
+    #[test]
+    fn a_node_that_is_down_stays_the_last_resort_for_a_while() {
+        let (mut roster, start) = (Roster::default(), Instant::now());
+        let split = members(&[(1, MemberState::Alive), (2, MemberState::Down)]);
+        let alone = format!(";192.0.2.1:7402, {}@192.0.2.1:7402,", id(1));
+        let both = format!("{alone}{}@192.0.2.2:7402,", id(2));
+        assert_eq!(roster.list(&split, |_| true, "fs1", start), both.as_str());
+        for later in [LAST_RESORT_FOR, LAST_RESORT_FOR + REPEAT] {
+            assert_eq!(roster.list(&split, |_| true, "fs1", start + later), alone.as_str());
+        }
+    }
+
+    #[test]
+    fn a_restarted_node_keeps_those_it_has_not_heard_unless_they_are_excluded() {
+        let now = Instant::now();
+        let whole = members(&[(1, MemberState::Alive), (2, MemberState::Alive)]);
+        let earlier = Roster::default().list(&whole, |_| true, "fs1", now).to_string();
+        let mut roster = Roster::default();
+        roster.inherit(&earlier, now);
+        let alone = members(&[(1, MemberState::Alive)]);
+        let mut has_second = |members: &Members, excluded| {
+            let list = roster.list(members, |node| node != id(excluded), "fs1", now);
+            list.to_string().contains("192.0.2.2")
+        };
+        assert!(has_second(&alone, 9));
+        assert!(!has_second(&alone, 2));
+        assert!(!has_second(&members(&[(2, MemberState::Leaving)]), 9));
     }
 }
