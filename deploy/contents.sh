@@ -10,6 +10,9 @@ export -n FIPPLE_MANUAL
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 1767225600)}
 export SOURCE_DATE_EPOCH
 
+# For builds: crates with C code would be rebuilt after each commit, and so would all that use them.
+forget_commit_time() { unset SOURCE_DATE_EPOCH; }
+
 # copy DESTINATION PATH...: in a clone, only what Git tracks, and no stray key or cache beside it.
 copy() {
     local file mode
