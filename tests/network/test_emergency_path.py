@@ -51,6 +51,10 @@ def site(office):
         peer.forget()
     # Until the switch has released their legs.
     time.sleep(0.5)
+    # A switch without a free session refuses REGISTER too, and the tests cannot wait for a retry.
+    for peer in office.peers:
+        if peer.registration.answers.get("REGISTER") == 503:
+            peer.register()
 
 
 def takes_the_path(site, caller, number, trunk=None, **options):
