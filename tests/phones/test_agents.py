@@ -365,7 +365,7 @@ def test_a_stream_and_its_callflow_continue_on_another_node(scene, strike):
 
 
 def test_the_roster_is_the_last_resort(scene):
-    """The attached node takes all nodes for down, but the switch still reaches them."""
+    """The attached node sees all nodes as down, but the switch still reaches them."""
     listed = scene.switch.ask("hash select/fipple_audio/nodes")
     _, roster = listed.split()
     scene.switch.ask(f"hash insert/fipple_audio/nodes/; {roster}")

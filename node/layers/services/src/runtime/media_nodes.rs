@@ -127,10 +127,13 @@ pub(crate) struct SoundNodes(Arc<OnceLock<Cluster>>);
 impl SwitchService for SoundNodes {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let Some(cluster) = self.0.get() else { return std::future::pending().await };
-        let (mut members, registry) = (cluster.members(), cluster.registry());
-        let (mut roster, mut has_inherited) = (Roster::default(), false);
+        let mut members = cluster.members();
+        let registry = cluster.registry();
+        let mut roster = Roster::default();
+        let mut has_inherited = false;
         // An empty list is only written over another one. Most clusters never have a stream.
-        let (mut told, mut due) = (Inert::from(";"), Instant::now());
+        let mut told = Inert::from(";");
+        let mut due = Instant::now();
         loop {
             let is_enrolled = |node| registry.borrow().member(node).is_some();
             let current = members.borrow_and_update().clone();
@@ -227,7 +230,8 @@ mod tests {
 
     #[test]
     fn a_node_that_is_down_stays_the_last_resort_for_a_while() {
-        let (mut roster, start) = (Roster::default(), Instant::now());
+        let mut roster = Roster::default();
+        let start = Instant::now();
         let split = members(&[(1, MemberState::Alive), (2, MemberState::Down)]);
         let alone = format!(";192.0.2.1:7402, {}@192.0.2.1:7402,", id(1));
         let both = format!("{alone}{}@192.0.2.2:7402,", id(2));
