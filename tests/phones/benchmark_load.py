@@ -3,7 +3,7 @@
 import pytest
 
 from phones.cluster import registered_phones
-from phones.cost import cost
+from phones.cost import RATE, cost
 from phones.messages import messages
 from phones.once import rolling_restart
 from phones.registered import registered
@@ -49,4 +49,4 @@ def test_many_registered_phones(own_cluster, options, measured):
 @pytest.mark.parametrize("own_cluster", [2], ids=["two-switches"], indirect=True)
 def test_what_a_call_costs_the_switch(own_cluster, options, measured):
     own_cluster.account()
-    measured(cost(own_cluster, own_cluster.folder, options.rate or 5))
+    measured(cost(own_cluster, own_cluster.folder, options.rate or RATE))

@@ -32,6 +32,9 @@ KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING
 # What a call may cost, compared with the plain dialplan.
 RATIO_MAX = 1.3
 
+# The calls a second on each switch for which that limit was set.
+RATE = 15
+
 
 def cost(cluster, folder, rate):
     """Compares the CPU time of the switches."""
