@@ -32,7 +32,7 @@ KINDS = {"flow": FLOW, "callflow": CALLFLOW, "callflow with decisions": DECIDING
 # What a call may cost, compared with the plain dialplan.
 RATIO_MAX = 1.3
 
-# The calls a second on each switch for which that limit was set.
+# Calls per second on each switch. The limit was set at this load.
 RATE = 15
 
 
